@@ -16,25 +16,41 @@ import io.quorate.chaos.SharedCluster;
 import io.quorate.chaos.Tier;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.client.NodeStatus.State;
+import io.quorate.etcd.proto.AlarmRequest;
+import io.quorate.etcd.proto.AlarmType;
 import io.quorate.etcd.proto.AuthGrpc;
 import io.quorate.etcd.proto.AuthenticateRequest;
+import io.quorate.etcd.proto.ClusterGrpc;
+import io.quorate.etcd.proto.DeleteRangeRequest;
 import io.quorate.etcd.proto.KVGrpc;
+import io.quorate.etcd.proto.MaintenanceGrpc;
+import io.quorate.etcd.proto.Member;
+import io.quorate.etcd.proto.MemberListRequest;
 import io.quorate.etcd.proto.PutRequest;
 import io.quorate.etcd.proto.RangeRequest;
+import io.quorate.etcd.proto.StatusRequest;
 import io.quorate.etcd.proto.WatchCreateRequest;
 import io.quorate.etcd.proto.WatchGrpc;
 import io.quorate.etcd.proto.WatchRequest;
 import io.quorate.etcd.proto.WatchResponse;
+import io.quorate.store.StateDirectory;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Tests etcd's API on nodes that stop, start, lose their leader, or have it turned off. */
+/**
+ * Tests etcd's API on nodes that stop, start, halt, lack a leader, data or space, or have it turned
+ * off.
+ */
 class EtcdAvailabilityIT {
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
   private static final PutRequest PUT = PutRequest.newBuilder().setKey(KEY).build();
@@ -137,6 +153,86 @@ class EtcdAvailabilityIT {
         Code.FAILED_PRECONDITION,
         "etcdserver: authentication is not enabled",
         () -> auth.authenticate(AuthenticateRequest.getDefaultInstance()));
+  }
+
+  @Test
+  void aFullDiskRaisesNoSpaceAndStillAllowsReadsAndDeletes() throws Exception {
+    EtcdCluster.named("etcd-full")
+        .nodes(1)
+        .run(
+            full -> {
+              ClusterNode node = full.node(1);
+              full.client().kv().put("key", "value");
+              full.checkSafetyOnly();
+              full.stop("n1");
+              node.start("disk.min_free_bytes=1024TiB");
+              node.awaitState(State.DISK_FULL);
+              var etcd = EtcdStubs.connect(full, node);
+              String noSpace = "etcdserver: mvcc: database space exceeded";
+              await()
+                  .untilAsserted(
+                      () ->
+                          assertFails(Code.RESOURCE_EXHAUSTED, noSpace, () -> etcd.kv().put(PUT)));
+
+              var maintenance = MaintenanceGrpc.newBlockingStub(etcd.channel());
+              var alarm = maintenance.alarm(AlarmRequest.getDefaultInstance()).getAlarms(0);
+              assertEquals(AlarmType.NOSPACE, alarm.getAlarm());
+              assertEquals(
+                  List.of("memberID:" + alarm.getMemberID() + " alarm:NOSPACE"),
+                  maintenance.status(StatusRequest.getDefaultInstance()).getErrorsList());
+              assertEquals(1, etcd.list("key").size());
+              var delete = DeleteRangeRequest.newBuilder().setKey(KEY).build();
+              assertEquals(1, etcd.kv().deleteRange(delete).getDeleted());
+            });
+  }
+
+  @Test
+  void witnessesAndHaltedNodesSendClientsToAnotherMember() throws Exception {
+    EtcdCluster.named("etcd-refusals")
+        .nodes(1)
+        .allowErrors("halted by a test")
+        .run(
+            own -> {
+              ClusterNode node = own.node(1);
+              ClusterNode witness = own.addNode("w", "node.role=witness");
+              own.start("w");
+              assertRefuses("is a witness", own, witness);
+              var members = ClusterGrpc.newBlockingStub(EtcdCluster.channel(own, node));
+              await()
+                  .untilAsserted(
+                      () ->
+                          assertEquals(
+                              Map.of("n1", 1, "w", 0),
+                              members
+                                  .memberList(MemberListRequest.getDefaultInstance())
+                                  .getMembersList()
+                                  .stream()
+                                  .collect(
+                                      Collectors.toMap(
+                                          Member::getName, Member::getClientURLsCount))));
+
+              own.checkSafetyOnly();
+              witness.kill();
+              node.kill();
+              new StateDirectory(node.group().resolve("state")).markUnusable("halted by a test");
+              node.start();
+              node.awaitState(State.HALTED);
+              assertRefuses("halted", own, node);
+            });
+  }
+
+  private static void assertRefuses(String reason, Cluster cluster, ClusterNode node)
+      throws Exception {
+    var etcd = EtcdStubs.connect(cluster, node);
+    assertFails(Code.UNAVAILABLE, reason, () -> etcd.kv().range(LOCAL_GET));
+    assertFails(Code.UNAVAILABLE, reason, () -> etcd.kv().put(PUT));
+    assertFails(Code.UNAVAILABLE, reason, () -> watch(etcd.channel(), "key"));
+    try (var http = cluster.security().newHttpClient()) {
+      var range = EtcdCluster.post(cluster, node, "/v3/kv/range", "{'key': 'aw=='}");
+      var response = http.send(range.build(), BodyHandlers.ofString());
+      assertEquals(503, response.statusCode());
+      assertTrue(response.body().contains(reason), response.body());
+    }
   }
 
   @Test

@@ -114,6 +114,7 @@ class EtcdSettingIT {
                       .getScan()
                       .getKvs(0)
                       .getRevision());
+              assertFails("UNIMPLEMENTED: quorate: a mirror does not", () -> valueAt(mirror, 0));
               node.client().admin().forcePromoteMirror(mirror.address());
               cluster.checkSafetyOnly();
               long promoted = put(mirror, "promoted");
