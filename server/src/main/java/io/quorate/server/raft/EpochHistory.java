@@ -1,6 +1,8 @@
 package io.quorate.server.raft;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.google.common.base.Strings;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.ClusterCodec;
 import io.quorate.command.ReplicaSet;
@@ -11,6 +13,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Describes how an epoch started, and which earlier epochs its log descends from. A cluster's first
@@ -27,13 +30,16 @@ import java.util.stream.Stream;
  * @param previousSets the in-sync sets that may have been in effect when the epoch started, oldest
  *     first
  * @param restored whether the epoch started from a backup rather than from its first primary's log
+ * @param pendingMode if the epoch's primary is temporary, the replication mode in which the members
+ *     will elect their leader after the next promotion; otherwise null
  */
 public record EpochHistory(
     String id,
     List<Ancestor> ancestors,
     ReplicaSet initialSet,
     List<ReplicaSet> previousSets,
-    boolean restored) {
+    boolean restored,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String pendingMode) {
   /**
    * An earlier epoch. Its log entries up to {@code (lastTerm, lastIndex)} carried over into the
    * next epoch.
@@ -63,6 +69,16 @@ public record EpochHistory(
     previousSets = List.copyOf(previousSets);
   }
 
+  /** Creates the history of an epoch that has no temporary primary. */
+  public EpochHistory(
+      String id,
+      List<Ancestor> ancestors,
+      ReplicaSet initialSet,
+      List<ReplicaSet> previousSets,
+      boolean restored) {
+    this(id, ancestors, initialSet, previousSets, restored, null);
+  }
+
   /**
    * Creates the history of an epoch that starts from the log of the newly promoted primary, not
    * from a restored backup.
@@ -88,7 +104,8 @@ public record EpochHistory(
             .toList(),
         ClusterCodec.decode(proto.getInitialSet()),
         proto.getPreviousSetList().stream().map(ClusterCodec::decode).toList(),
-        proto.getRestored());
+        proto.getRestored(),
+        Strings.emptyToNull(proto.getPendingMode()));
   }
 
   io.quorate.proto.internal.v1.EpochHistory toProto() {
@@ -96,7 +113,8 @@ public record EpochHistory(
         io.quorate.proto.internal.v1.EpochHistory.newBuilder()
             .setId(id)
             .setInitialSet(ClusterCodec.encode(initialSet))
-            .setRestored(restored);
+            .setRestored(restored)
+            .setPendingMode(Strings.nullToEmpty(pendingMode));
     previousSets.forEach(set -> proto.addPreviousSet(ClusterCodec.encode(set)));
     for (Ancestor ancestor : ancestors) {
       proto

@@ -10,6 +10,7 @@ import io.quorate.server.config.ReplicationRole;
 import io.quorate.server.config.ReplicationSettings;
 import io.quorate.server.config.Setting;
 import io.quorate.server.raft.Consensus;
+import io.quorate.server.raft.EpochHistory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -115,6 +116,13 @@ public final class OverriddenSettingWarnings {
   }
 
   private void checkReplication(ReplicationModeStatus effective, List<String> warnings) {
+    EpochHistory history = replicator.origin().history();
+    if (history != null && history.pendingMode() != null) {
+      warnings.add(
+          "the cluster has a temporary primary because a promotion has not completed; run `quorate recover apply` to elect a leader in %s mode"
+              .formatted(history.pendingMode()));
+      return;
+    }
     if (config.get(EtcdSettings.ENABLED)) {
       warnings.add(
           "etcd.enabled is not in effect in %s mode: %s; remove the setting, or restore a backup into a new consensus cluster"

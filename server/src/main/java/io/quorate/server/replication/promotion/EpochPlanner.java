@@ -52,7 +52,7 @@ final class EpochPlanner {
             false,
             ballot.epoch(),
             known.elected());
-    return buildGroup(states, ballot, initialSet, start, true);
+    return buildGroup(states, ballot, initialSet, start, true, states.pendingMode().orElse(null));
   }
 
   /**
@@ -69,8 +69,20 @@ final class EpochPlanner {
       String firstPrimary,
       boolean elected,
       @Nullable ReplicationModeChange change) {
-    ReplicaSet initialSet = initialInSyncSet(sealed, ballot, firstPrimary, elected, change);
-    return buildGroup(sealed, ballot, initialSet, MemberStates.end(sealed.best()), false);
+    // If an election is not safe yet, a temporary primary comes first. Its epoch records the mode
+    // to return to, because another coordinator may have to complete the promotion.
+    boolean temporary =
+        elected && !sealed.canStartWithElection(firstPrimary) && sealed.loss().isNone();
+    String mode = change == null ? sealed.mode() : change.mode();
+    ReplicaSet initialSet =
+        initialInSyncSet(sealed, ballot, firstPrimary, elected && !temporary, change);
+    return buildGroup(
+        sealed,
+        ballot,
+        initialSet,
+        MemberStates.end(sealed.best()),
+        false,
+        temporary ? mode : null);
   }
 
   private static ReplicaSet initialInSyncSet(
@@ -82,9 +94,10 @@ final class EpochPlanner {
     GroupSpec best = GroupSpec.of(sealed.best().getGroup());
     boolean forced = !sealed.loss().isNone();
     ReplicaSet known = sealed.latestInSyncSet();
-    if (change != null) {
-      known = known.withMode(change.mode(), change.syncQuorum());
-    }
+    known =
+        change == null
+            ? known.withMode(sealed.mode(), known.syncQuorum())
+            : known.withMode(change.mode(), change.syncQuorum());
     Set<String> members = new HashSet<>(known.members());
     members.add(firstPrimary);
     if (elected) {
@@ -140,7 +153,8 @@ final class EpochPlanner {
       Ballot ballot,
       ReplicaSet initialSet,
       TermIndex start,
-      boolean restored) {
+      boolean restored,
+      @Nullable String pendingMode) {
     GroupSpec last = GroupSpec.of(sealed.best().getGroup());
     Map<String, GroupSpec.Member> peers = new TreeMap<>();
     // Merge both member lists, because a node whose Raft group is not running may report an
@@ -158,7 +172,12 @@ final class EpochPlanner {
         ballot.epoch(),
         List.copyOf(peers.values()),
         new EpochHistory(
-            ballot.id(), ancestors(start, last), initialSet, sealed.inDoubt(), restored));
+            ballot.id(),
+            ancestors(start, last),
+            initialSet,
+            sealed.inDoubt(),
+            restored,
+            pendingMode));
   }
 
   /**

@@ -17,6 +17,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -158,7 +159,28 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
   }
 
   boolean isConsensus() {
-    return latestInSyncSet().mode().equals("consensus");
+    return mode().equals("consensus");
+  }
+
+  /** Returns the cluster's replication mode, which a temporary primary does not change. */
+  String mode() {
+    return pendingMode().orElse(latestInSyncSet().mode());
+  }
+
+  /** Returns whether the members elect their leader, or will do so after a temporary primary. */
+  boolean usesElections() {
+    return latestInSyncSet().elected() || pendingMode().isPresent();
+  }
+
+  /** Returns the mode that follows the temporary primary, or empty if there is no such primary. */
+  Optional<String> pendingMode() {
+    long epoch = latestInSyncSet().epoch();
+    return byId.values().stream()
+        .map(PromotionStepReply::getGroup)
+        .filter(entered -> entered.getEpoch() == epoch)
+        .map(entered -> entered.getHistory().getPendingMode())
+        .filter(mode -> !mode.isEmpty())
+        .findFirst();
   }
 
   /** Returns the most recent known in-sync set. */

@@ -60,9 +60,6 @@ final class PromotionExecutor {
    */
   private boolean begun;
 
-  /** Whether the promotion began in consensus mode, which a temporary primary must not end. */
-  private boolean wasConsensus;
-
   /**
    * The number of the last epoch that this promotion asked a member to start, or 0 if there is
    * none.
@@ -127,7 +124,6 @@ final class PromotionExecutor {
     if (request.getTimeoutMs() > 0) {
       deadline = deadline.orEarlier(Deadline.after(Duration.ofMillis(request.getTimeoutMs() / 2)));
     }
-    wasConsensus = first.isConsensus();
     boolean elected = PromotionPlanner.isElected(request, first);
     String target = PromotionPlanner.chooseTarget(first, request, elected);
     MemberStates states = awaitCatchUp(first, target, elected, deadline);
@@ -243,21 +239,13 @@ final class PromotionExecutor {
       return;
     }
     String firstPrimary = sealed.firstPrimary(target);
-    // If a leader election is not safe yet, promote a fixed primary first. The next promotion
-    // attempt then enables elections.
-    boolean startsWithElection =
-        elected && (sealed.canStartWithElection(firstPrimary) || !loss.isNone());
-    ReplicationModeChange change =
-        wasConsensus && startsWithElection
-            ? ReplicationModeChange.BACK_TO_CONSENSUS
-            : planner.modeChange();
     GroupSpec next =
-        EpochPlanner.fromBestLog(sealed, ballot, firstPrimary, startsWithElection, change);
+        EpochPlanner.fromBestLog(sealed, ballot, firstPrimary, elected, planner.modeChange());
     LOG.info("{} is starting epoch {}", sealed.name(firstPrimary), epoch);
     lossNote = lossNote.isEmpty() && !loss.isNone() ? before.describeLoss() : lossNote;
     loweredQuorumNote =
         loweredQuorumNote.isEmpty()
-            ? before.describeLoweredQuorum(startsWithElection)
+            ? before.describeLoweredQuorum(next.isElected())
             : loweredQuorumNote;
     unsealedTarget = sealed.byId().containsKey(target) ? "" : target;
     unsealedReason =

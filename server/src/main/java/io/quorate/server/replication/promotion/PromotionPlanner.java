@@ -57,7 +57,7 @@ record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChang
 
   /** Returns the id of the member to promote. */
   static String chooseTarget(MemberStates states, PromotionRequest request, boolean elected) {
-    if (request.getRecovery() && !states.latestInSyncSet().elected()) {
+    if (request.getRecovery() && !states.usesElections()) {
       throw RequestException.refused(
           "recovery applies only to clusters that elect their leader, but this cluster has a fixed primary, %s; use `quorate failover` instead"
               .formatted(states.name(states.leader())));
@@ -66,7 +66,7 @@ record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChang
     if (node.isEmpty()) {
       String leader = states.leader();
       // If leaders are elected before or after the promotion, prefer the current leader.
-      if (elected || states.latestInSyncSet().elected()) {
+      if (elected || states.usesElections()) {
         return states.byId().containsKey(leader) ? leader : states.best().getNodeId();
       }
       return states.byId().values().stream()
@@ -221,6 +221,7 @@ record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChang
 
   private boolean isComplete(MemberStates states, String target, boolean elected) {
     return states.latestInSyncSet().elected() == elected
+        && states.usesElections() == elected
         && (elected
             ? !states.leader().isEmpty()
             : states.leader().equals(target) && states.acceptsWrites(target))
@@ -232,7 +233,7 @@ record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChang
     return switch (request.getLeaderSelection()) {
       case ELECTED -> true;
       case APPOINTED -> false;
-      case SAME, UNRECOGNIZED -> states.latestInSyncSet().elected();
+      case SAME, UNRECOGNIZED -> states.usesElections();
     };
   }
 

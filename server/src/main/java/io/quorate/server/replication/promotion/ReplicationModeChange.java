@@ -17,9 +17,6 @@ import java.util.function.BiFunction;
  * @param syncQuorum the number of replicas that sync mode waits for; 1 in the other modes
  */
 record ReplicationModeChange(String mode, int syncQuorum) {
-  /** The return to consensus mode after a temporary primary. Operators cannot request it. */
-  static final ReplicationModeChange BACK_TO_CONSENSUS = new ReplicationModeChange("consensus", 1);
-
   private static final List<String> MODES = List.of("async", "semi-sync", "sync");
 
   /**

@@ -30,6 +30,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests the result that the caller of a promotion receives and the state that the cluster is left
@@ -37,6 +39,9 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(60)
 class PromotionCoordinatorTest {
+  private static final PromotionRequest RECOVERY =
+      request(LeaderSelection.ELECTED).setRecovery(true).build();
+
   @TempDir private Path directory;
 
   private static Error assertFails(ErrorCode code, String expected, Executable request) {
@@ -84,18 +89,69 @@ class PromotionCoordinatorTest {
 
   @Test
   void aRecoveryThatNeedsATemporaryPrimaryReturnsToConsensusMode() {
-    try (var members = new FakeMembers(directory, 4, "semi-sync")) {
-      for (int i = 1; i <= 4; i++) {
-        members.get(i).beginReplacingVoter();
-      }
-      var request =
-          PromotionRequest.newBuilder()
-              .setRecovery(true)
-              .setLeaderSelection(LeaderSelection.ELECTED);
-
-      assertEquals(3, members.get(1).coordinator.promote(request.build()).getEpoch());
-      assertEquals("consensus", EffectiveReplicationMode.elected(members.get(1).group).name());
+    try (var members = replacingVoter()) {
+      assertEquals(3, members.get(1).coordinator.promote(RECOVERY).getEpoch());
+      assertElected("consensus", members);
     }
+  }
+
+  @Test
+  void aRestartedPromotionThatNeedsATemporaryPrimaryReturnsToConsensusMode() {
+    try (var members = replacingVoter()) {
+      members.get(1).coordinator.resume("");
+      assertElected("consensus", members);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"ELECTED, true", "ELECTED, false", "SAME, false"})
+  void anotherNodeCompletesAnInterruptedRecovery(LeaderSelection selection, boolean recovery) {
+    try (var members = replacingVoter()) {
+      interruptRecovery(members);
+      members.get(2).coordinator.promote(request(selection).setRecovery(recovery).build());
+      assertElected("consensus", members);
+    }
+  }
+
+  @Test
+  void turningAutomaticFailoverOffMakesATemporaryPrimaryPermanent() {
+    try (var members = replacingVoter()) {
+      interruptRecovery(members);
+      List<String> primary = members.serving();
+      var coordinator = members.get(2).coordinator;
+      coordinator.promote(request(LeaderSelection.APPOINTED).build());
+      assertEquals(primary, members.serving());
+      assertFails(ErrorCode.REFUSED, "has a fixed primary", () -> coordinator.promote(RECOVERY));
+      coordinator.promote(request(LeaderSelection.ELECTED).build());
+      assertElected("semi-sync", members);
+    }
+  }
+
+  private static PromotionRequest.Builder request(LeaderSelection selection) {
+    return PromotionRequest.newBuilder().setLeaderSelection(selection);
+  }
+
+  private FakeMembers replacingVoter() {
+    var members = new FakeMembers(directory, 4, "semi-sync");
+    for (int i = 1; i <= 4; i++) {
+      members.get(i).beginReplacingVoter();
+    }
+    members.get(1).end = new TermIndex(1, 11);
+    return members;
+  }
+
+  /** Cuts the coordinator of a recovery off once all members follow the temporary primary. */
+  private static void interruptRecovery(FakeMembers members) {
+    members.dropsResponse = step -> !step.hasEnter() && !members.isAnySealed();
+    assertThrows(RequestException.class, () -> members.get(1).coordinator.promote(RECOVERY));
+    members.dropsResponse = _ -> false;
+    assertEquals(2, members.get(2).group.epoch());
+    assertFalse(members.get(2).group.isElected());
+  }
+
+  private static void assertElected(String mode, FakeMembers members) {
+    assertTrue(members.get(1).group.isElected());
+    assertEquals(mode, EffectiveReplicationMode.elected(members.get(1).group).name());
   }
 
   @Test

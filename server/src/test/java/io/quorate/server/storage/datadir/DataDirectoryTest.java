@@ -372,7 +372,9 @@ class DataDirectoryTest {
                   List.of(new EpochHistory.Ancestor(GROUP, 1, 1, 7, false)),
                   new ReplicaSet(
                       directory.nodeId(), Set.of(directory.nodeId()), 1, "async", 1, false, 2),
-                  List.of()));
+                  List.of(),
+                  false,
+                  "consensus"));
       directory.enterEpoch(next);
       assertEquals(Optional.of(first), directory.formerGroup());
     }
