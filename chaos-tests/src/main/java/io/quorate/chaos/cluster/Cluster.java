@@ -46,7 +46,6 @@ public final class Cluster implements AutoCloseable {
   private final ClusterSecurity security;
   private final @Nullable Network network;
   private @Nullable QuorateClient client;
-  private final StatusPoller poller;
   private final List<Runnable> cleanups = new ArrayList<>();
   private final RaftInvariants invariants = new RaftInvariants();
   private volatile boolean stopped;
@@ -80,7 +79,6 @@ public final class Cluster implements AutoCloseable {
     this.nodes.addAll(nodes);
     this.mirrors.addAll(mirrors);
     this.allowedErrors = new CopyOnWriteArrayList<>(allowedErrors);
-    this.poller = new StatusPoller(this::client, this.nodes);
   }
 
   public static ClusterBuilder named(String name) {
@@ -152,7 +150,7 @@ public final class Cluster implements AutoCloseable {
         TIMEOUT,
         () -> {
           failIfExited();
-          var status = new StatusPoller(this::client, running).poll();
+          var status = poll(running);
           return status.size() == running.size()
               && status.values().stream().allMatch(it -> it.state() == NodeStatus.State.RUNNING);
         },
@@ -231,13 +229,20 @@ public final class Cluster implements AutoCloseable {
    * omitted.
    */
   public Map<ClusterNode, NodeStatus> status() {
-    return poller.poll();
+    return poll(nodes);
   }
 
   /** Returns the local status of {@code node}, blocking until the node responds. */
   public NodeStatus status(ClusterNode node) {
     return Await.value(
-        node + " responds", TIMEOUT, () -> Optional.ofNullable(status().get(node)), this::describe);
+        node + " responds",
+        TIMEOUT,
+        () -> Optional.ofNullable(poll(List.of(node)).get(node)),
+        this::describe);
+  }
+
+  private Map<ClusterNode, NodeStatus> poll(List<ClusterNode> targets) {
+    return new StatusPoller(this::client, targets).poll();
   }
 
   /** Returns a one-line summary of the status of all nodes. */
@@ -261,7 +266,10 @@ public final class Cluster implements AutoCloseable {
    * documents).
    */
   public List<ClusterNode> dataNodes() {
-    var status = status();
+    return dataNodes(status());
+  }
+
+  private List<ClusterNode> dataNodes(Map<ClusterNode, NodeStatus> status) {
     return nodes.stream()
         .filter(ClusterNode::isUp)
         .filter(
@@ -319,19 +327,22 @@ public final class Cluster implements AutoCloseable {
   }
 
   public void awaitAllServing(Duration timeout) {
+    var lagging = new ArrayList<ClusterNode>();
     Await.until(
         "all nodes are serving",
         timeout,
         () -> {
           failIfExited();
+          // Polling the other nodes would take CPU time from a node that is starting.
+          var latest = poll(lagging);
+          lagging.removeIf(node -> !isLagging(node, latest));
+          if (!lagging.isEmpty()) return false;
           var status = status();
+          nodes.stream().filter(node -> isLagging(node, status)).limit(1).forEach(lagging::add);
           var allVoters =
               status.entrySet().stream()
                   .allMatch(it -> it.getValue().voter() || it.getKey().isConfiguredAsLearner());
-          return (allVoters || isInSyncSetComplete())
-              && nodes.stream()
-                  .filter(ClusterNode::isUp)
-                  .allMatch(node -> status.containsKey(node) && isServing(status.get(node)));
+          return lagging.isEmpty() && (allVoters || isInSyncSetComplete());
         },
         this::describe);
   }
@@ -344,8 +355,10 @@ public final class Cluster implements AutoCloseable {
         .isPresent();
   }
 
-  private static boolean isServing(NodeStatus status) {
-    return status.state() == NodeStatus.State.RUNNING;
+  /** Returns whether a node is up, but did not report that it is serving. */
+  private static boolean isLagging(ClusterNode node, Map<ClusterNode, NodeStatus> responses) {
+    var status = responses.get(node);
+    return node.isUp() && (status == null || status.state() != NodeStatus.State.RUNNING);
   }
 
   // Fails immediately instead of waiting for the timeout.
@@ -364,11 +377,12 @@ public final class Cluster implements AutoCloseable {
         "all nodes have applied the same entries and have equal digests",
         TIMEOUT,
         () -> {
-          var data = new HashMap<>(status());
+          var members = status();
+          var data = new HashMap<>(members);
           data.values().removeIf(status -> status.role() == NodeStatus.Role.WITNESS);
           var following = mirrors.stream().filter(it -> it.isUp() && !it.isFileReplica()).toList();
-          data.putAll(new StatusPoller(this::client, following).poll());
-          var expected = Stream.concat(dataNodes().stream(), following.stream());
+          data.putAll(poll(following));
+          var expected = Stream.concat(dataNodes(members).stream(), following.stream());
           return new StateDigestCheck<>(data, expected.toList()).areEqual();
         },
         this::describe);

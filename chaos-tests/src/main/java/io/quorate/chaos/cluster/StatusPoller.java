@@ -11,7 +11,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** Queries the local status of all nodes concurrently. Thread-safe. */
+/**
+ * Queries the local status of all nodes concurrently. A query is expensive, because it opens a new
+ * connection. Thread-safe.
+ */
 final class StatusPoller {
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(1);
 
