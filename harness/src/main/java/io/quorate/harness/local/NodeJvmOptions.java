@@ -149,11 +149,13 @@ public enum NodeJvmOptions {
   /**
    * Returns the command with which {@code quorate up} starts a node from this JVM's class path.
    *
-   * @param libraries a directory whose jars precede that class path, if it exists
+   * @param libraries a directory whose jars precede that class path, if it exists. It is ignored
+   *     for the runnable jar with an AOT cache, which needs no other jars and must come first.
    */
   List<String> command(Map<String, String> environment, Path libraries) {
     var classPath = classPath();
-    if (Files.isDirectory(libraries)) {
+    var hasCache = isJar(classPath) && !aotCache(Path.of(classPath)).isEmpty();
+    if (!hasCache && Files.isDirectory(libraries)) {
       classPath = libraries.toAbsolutePath() + "/*" + File.pathSeparator + classPath;
     }
     var additions = new ArrayList<>(userOptions(environment));
