@@ -7,6 +7,7 @@ import java.util.function.Supplier;
 /** Polls a condition until a timeout expires, and reports the observed state on failure. */
 public final class Await {
   private static final long POLL_MS = 20;
+  private static final long MAX_BACKOFF_MS = 100;
 
   private Await() {}
 
@@ -31,6 +32,24 @@ public final class Await {
         description,
         timeout,
         () -> condition.call() ? Optional.of(Boolean.TRUE) : Optional.empty(),
+        state);
+  }
+
+  /**
+   * Polls like {@link #until}, but less often as time passes, which prolongs the wait by at most
+   * 5%. Use it for a condition that is expensive to check, and stays true once it holds.
+   */
+  public static void withBackoff(
+      String description, Duration timeout, Probe<Boolean> condition, Supplier<String> state) {
+    var start = System.nanoTime();
+    until(
+        description,
+        timeout,
+        () -> {
+          var elapsedMs = (System.nanoTime() - start) / 1_000_000;
+          Thread.sleep(Math.min(elapsedMs / 20, MAX_BACKOFF_MS));
+          return condition.call();
+        },
         state);
   }
 

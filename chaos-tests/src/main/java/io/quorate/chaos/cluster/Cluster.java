@@ -145,7 +145,7 @@ public final class Cluster implements AutoCloseable {
   /** Blocks until every running mirror follows an upstream and is ready to serve reads. */
   public void awaitMirrorsServing() {
     var running = mirrors.stream().filter(ClusterNode::isUp).toList();
-    Await.until(
+    Await.withBackoff(
         "all mirrors are serving",
         TIMEOUT,
         () -> {
@@ -328,7 +328,7 @@ public final class Cluster implements AutoCloseable {
 
   public void awaitAllServing(Duration timeout) {
     var lagging = new ArrayList<ClusterNode>();
-    Await.until(
+    Await.withBackoff(
         "all nodes are serving",
         timeout,
         () -> {

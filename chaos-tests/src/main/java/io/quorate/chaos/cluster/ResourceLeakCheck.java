@@ -58,7 +58,7 @@ record ResourceLeakCheck(double views, double pinned, double threads) {
 
   private static void awaitNone(
       String node, Await.Probe<String> metrics, Duration timeout, boolean countThreads) {
-    Await.until(
+    Await.withBackoff(
         node + " holds no views (read snapshots) and has at most " + MAX_THREADS + " threads",
         timeout,
         () -> parse(metrics.call()).isClean(countThreads),
