@@ -70,6 +70,8 @@ class DocumentFilesIT {
               cluster.client().collection("c").create(options);
               runCli(cluster, directory, "doc", "import", "c", "shards");
               runCli(cluster, directory, "doc", "export", "c", "c.jsonl");
+              // The final checks would wait for the vector index, which the target builds too.
+              cluster.client().collection("c").drop();
             });
     builder
         .apply("files-target")
