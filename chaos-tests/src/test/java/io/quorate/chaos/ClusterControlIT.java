@@ -24,7 +24,9 @@ import org.junit.jupiter.api.util.SetSystemProperty;
  * path.
  */
 @SetSystemProperty(key = "java.class.path", value = "../cli/target/quorate.jar")
-@QuorateCluster(nodes = 3, settings = "preset=ci")
+@QuorateCluster(
+    nodes = 3,
+    settings = {"preset=ci", "disk.ballast_bytes=1MiB"})
 class ClusterControlIT {
   private static final RaftInvariants INVARIANTS = new RaftInvariants();
 

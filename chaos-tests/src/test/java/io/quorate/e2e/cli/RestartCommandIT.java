@@ -30,7 +30,7 @@ class RestartCommandIT {
 
   @Test
   void restartsTheLeaderLastAndStopsAtAFailure() throws Exception {
-    var variables = Map.of("QUORATE_NODE_REGION", "east", "QUORATE_ELECTION_WARM_UP", "false");
+    var variables = Map.of("QUORATE_NODE_REGION", "east", "QUORATE_DISK_BALLAST_BYTES", "1MiB");
     new CliRunner(directory, variables)
         .run("up", "--set=preset=ci", "--base-port=" + PortAllocator.blocks(3), "--timeout=90s")
         .expect(ExitCode.OK);
