@@ -475,6 +475,14 @@ def test_the_key_value_store(client: Client, name: str, rng: random.Random) -> N
     assert [store.delete("0", "a"), store.delete("0", "a")] == [True, False]
 
 
+def test_small_values_can_replace_many_large_ones(client: Client, name: str) -> None:
+    store = QuorateKVStore(client, f"{name}/")
+    keys = "abcdefghij"
+    store.put_all([(key, {"text": "x" * 1_000_000}) for key in keys])
+    store.put_all([(key, {}) for key in keys])
+    assert store.get_all() == {key: {} for key in keys}
+
+
 def test_a_language_enables_stemming(client: Client, name: str) -> None:
     store = QuorateVectorStore(client, name, language="english")
     store.add([node("cats")])

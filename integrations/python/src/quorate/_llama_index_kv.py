@@ -13,6 +13,7 @@ from ._transport import Json
 from ._values import string
 from ._vector_store import blocking
 from .client import Client
+from .errors import TooLargeError
 from .transactions import Op
 
 _MAX_KEY_BYTES = 4096
@@ -50,12 +51,22 @@ class QuorateKVStore(BaseKVStore):
         for key, value in encoded.items():
             added = len(key) + len(value)
             if batch and (len(batch) == _PUTS_PER_TRANSACTION or size + added > MAX_VALUE_BYTES):
-                self._client.transaction(then=batch)
+                self._write(batch)
                 batch, size = [], 0
             batch.append(Op.put(key, value))
             size += added
         if batch:
+            self._write(batch)
+
+    def _write(self, batch: list[Op]) -> None:
+        try:
             self._client.transaction(then=batch)
+        except TooLargeError:
+            # If the cluster keeps previous values, the replaced ones count against the limit too.
+            if len(batch) == 1:
+                raise
+            self._write(batch[: len(batch) // 2])
+            self._write(batch[len(batch) // 2 :])
 
     def get(self, key: str, collection: str = DEFAULT_COLLECTION) -> Json | None:
         found = self._client.get(self._key(collection, key))
