@@ -175,23 +175,10 @@
 
   <profiles>
     <!-- This module's forks use both cores, so the frameworks' test suites must finish first. The dependencies only order a
-         parallel build, and add nothing to the class path. -->
+         parallel build, and add nothing to the class path. The consumer tests run while this module is compiled. -->
     <profile>
       <id>integration</id>
       <dependencies>
-        <dependency>
-          <groupId>io.quorate</groupId>
-          <artifactId>quorate-consumer-tests</artifactId>
-          <version>${project.version}</version>
-          <type>pom</type>
-          <scope>test</scope>
-          <exclusions>
-            <exclusion>
-              <groupId>*</groupId>
-              <artifactId>*</artifactId>
-            </exclusion>
-          </exclusions>
-        </dependency>
         <dependency>
           <groupId>io.quorate</groupId>
           <artifactId>quorate-langchain4j</artifactId>
