@@ -183,6 +183,7 @@
                 <argument>--enable-native-access=ALL-UNNAMED</argument>
                 <argument>--sun-misc-unsafe-memory-access=allow</argument>
                 <argument>-Xmx512m</argument>
+                <argument>-XX:TieredStopAtLevel=1</argument>
                 <argument>-XX:+UseSerialGC</argument>
                 <argument>-XX:+UseCompactObjectHeaders</argument>
                 <argument>-XX:+UnlockDiagnosticVMOptions</argument>
