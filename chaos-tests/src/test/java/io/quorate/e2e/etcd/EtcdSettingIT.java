@@ -12,13 +12,22 @@ import io.quorate.chaos.InProcessCli;
 import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.command.ReplicaSet;
 import io.quorate.etcd.proto.KVGrpc;
 import io.quorate.etcd.proto.RangeRequest;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
+import io.quorate.server.node.group.EpochMigration;
+import io.quorate.server.raft.EpochHistory;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.storage.datadir.DataDirectory;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
@@ -64,6 +73,50 @@ class EtcdSettingIT {
               put(survivor, "new");
               awaitValue("old", survivor, old);
             });
+  }
+
+  @Test
+  void repeatingAnInterruptedRecoveryReturnsToConsensusMode() throws Exception {
+    Cluster.named("etcd-interrupted-recovery")
+        .inProcess()
+        .nodes(1)
+        .set("etcd.enabled", "true")
+        .run(
+            cluster -> {
+              var node = cluster.node(1);
+              put(node, "kept");
+              String name = node.client().admin().status().cluster();
+              node.terminate();
+              makeTemporaryPrimary(name, node);
+              cluster.start("n1");
+              Await.until(
+                  "the status says how to complete the recovery",
+                  Cluster.TIMEOUT,
+                  () -> quorate(node, "status").out().contains("temporary primary"),
+                  cluster::describe);
+              quorate(node, "recover", "apply").expect(0);
+              Await.until(
+                  "the cluster is in consensus mode",
+                  Cluster.TIMEOUT,
+                  () -> quorate(node, "status").out().contains("consensus, "),
+                  cluster::describe);
+              awaitValue("kept", node, 0);
+            });
+  }
+
+  /** Leaves a stopped node as if it had crashed in the first of a recovery's two epochs. */
+  private static void makeTemporaryPrimary(String cluster, ClusterNode node) throws IOException {
+    try (var directory = DataDirectory.open(node.data(), cluster, node.name())) {
+      var last = directory.enteredGroup().orElseThrow();
+      var end = EpochMigration.participantState(directory, last).end();
+      var ancestors = EpochHistory.ancestorsUpTo(end, last).orElseThrow();
+      String self = directory.nodeId();
+      var set = new ReplicaSet(self, Set.of(self), 1, "semi-sync", 1, false, last.epoch() + 1);
+      var history =
+          new EpochHistory(
+              UUID.randomUUID().toString(), ancestors, set, List.of(), false, "consensus");
+      directory.enterEpoch(new GroupSpec(last.groupId(), set.epoch(), last.peers(), history));
+    }
   }
 
   @Test
