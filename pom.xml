@@ -51,7 +51,7 @@
     <maven.compiler.release>25</maven.compiler.release>
     <!-- With only C1, the code cache would default to 48 MB, which a JVM that runs many test classes fills. The server's limits derive
          from the heap size, which must therefore not depend on the machine. -->
-    <test.jvm.base>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -Xmx2g</test.jvm.base>
+    <test.jvm.base>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -XX:MetaspaceSize=256m -Xms512m -Xmx2g</test.jvm.base>
     <!-- Further JVM arguments for tests. The Java 17 modules clear this property, because JDK 17 does not
          know the second option. -->
     <test.jvm.args>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>

@@ -152,7 +152,7 @@
           </execution>
         </executions>
         <configuration>
-          <argLine>${test.jvm.base} -XX:+UseSerialGC -Xms512m -XX:MetaspaceSize=256m ${test.jvm.args}</argLine>
+          <argLine>${test.jvm.base} ${test.jvm.args}</argLine>
           <!-- Starts with the console's tests, which are the slowest and would otherwise finish alone. -->
           <runOrder>reversealphabetical</runOrder>
           <skipITs>${skipTests}</skipITs>
