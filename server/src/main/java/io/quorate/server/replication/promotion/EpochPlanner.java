@@ -59,8 +59,8 @@ final class EpochPlanner {
    * Returns a new epoch that starts from the most up-to-date log among the sealed members, which
    * have stopped accepting entries for this promotion.
    *
-   * @param elected whether the members will elect their leader; if false, {@code firstPrimary} is
-   *     the primary
+   * @param elected whether the members will elect their leader, possibly after a temporary primary;
+   *     if false, {@code firstPrimary} is the primary
    * @param change the replication mode of the new epoch, or null to keep the current mode
    */
   static GroupSpec fromBestLog(

@@ -2,6 +2,7 @@ package io.quorate.server.replication.promotion;
 
 import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.proto.internal.v1.QueryState;
+import io.quorate.proto.v1.LeaderSelection;
 import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.server.api.Deadline;
@@ -127,8 +128,10 @@ public final class PromotionCoordinator {
           MemberStates states = rpc.queryStates(PromotionRpcClient.BUSY_TIMEOUT);
           if (states.hasAppointedPrimaryStarted() && !states.leader().equals(self)) {
             throw RequestException.unavailable(
-                "the primary %s has not contacted this node; check that it is running and can reach this node's Raft port, or run `quorate failover` if it is lost"
-                    .formatted(states.name(states.leader())));
+                "the primary %s has not contacted this node; check that it is running and can reach this node's Raft port, or run `quorate %s` if it is lost"
+                    .formatted(
+                        states.name(states.leader()),
+                        states.usesElections() ? "recover apply" : "failover"));
           }
           // A request without a target would replace a leader that has responded in the meantime.
           String target = leader.isEmpty() ? reachableLeader(states) : leader;
@@ -156,6 +159,14 @@ public final class PromotionCoordinator {
     long startNanos = System.nanoTime();
     rpc.redial();
     MemberStates states = queryUnlessContended(request);
+    if (states.pendingMode().isPresent()
+        && request.getLeaderSelection() == LeaderSelection.SAME
+        && request.getBackupTerm() == 0) {
+      // The operator expects a fixed primary, but this promotion would end with an election.
+      throw RequestException.refused(
+          "the cluster has a temporary primary because a promotion has not completed; run `quorate"
+              + " recover apply` first");
+    }
     if (!request.getMode().isEmpty()) {
       return ReplicationModeChange.run(
           request,

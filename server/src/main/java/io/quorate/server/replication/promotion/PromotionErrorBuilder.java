@@ -76,7 +76,7 @@ final class PromotionErrorBuilder {
     return ". The members will resume automatically once %s can be reached. Otherwise, stop the unreachable members permanently and run `quorate %s --accept-loss`"
         .formatted(
             states.names(states.unresponsive()),
-            states.latestInSyncSet().elected()
+            states.usesElections()
                 ? "recover apply"
                 : "replication promote --node " + states.best().getName());
   }

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the result that the caller of a promotion receives and the state that the cluster is left
@@ -104,12 +104,29 @@ class PromotionCoordinatorTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"ELECTED, true", "ELECTED, false", "SAME, false"})
-  void anotherNodeCompletesAnInterruptedRecovery(LeaderSelection selection, boolean recovery) {
+  @ValueSource(booleans = {true, false})
+  void anotherNodeCompletesAnInterruptedRecovery(boolean recovery) {
     try (var members = replacingVoter()) {
       interruptRecovery(members);
-      members.get(2).coordinator.promote(request(selection).setRecovery(recovery).build());
+      members
+          .get(2)
+          .coordinator
+          .promote(request(LeaderSelection.ELECTED).setRecovery(recovery).build());
       assertElected("consensus", members);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "async"})
+  void anInterruptedRecoveryPreventsSwitchoversAndModeChanges(String mode) {
+    try (var members = replacingVoter()) {
+      interruptRecovery(members);
+      var request = request(LeaderSelection.SAME).setMode(mode).build();
+      assertFails(
+          ErrorCode.REFUSED,
+          "quorate recover apply",
+          () -> members.get(2).coordinator.promote(request));
+      assertEquals(2, members.get(2).group.epoch());
     }
   }
 
