@@ -175,7 +175,7 @@
 
   <profiles>
     <!-- This module's forks use both cores, so the frameworks' test suites must finish first. The dependencies only order a
-         parallel build, and add nothing to the class path. The consumer tests run while this module is compiled. -->
+         parallel build, and add nothing to the class path. The consumer tests overlap its compilation and first tests. -->
     <profile>
       <id>integration</id>
       <dependencies>

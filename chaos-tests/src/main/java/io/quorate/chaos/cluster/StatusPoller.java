@@ -12,8 +12,8 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Queries the local status of all nodes concurrently. A query is expensive, because it opens a new
- * connection. Thread-safe.
+ * Queries the local status of the given nodes concurrently. A query is expensive, because it opens
+ * a new connection. Thread-safe.
  */
 final class StatusPoller {
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(1);

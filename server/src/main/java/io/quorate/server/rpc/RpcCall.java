@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * both directions.
  *
  * <p>The service uses the public methods, which are thread-safe once the call has been started on
- * its executor. A subclass for gRPC or HTTP implements the protected ones, which run on that
+ * its executor. There is a subclass for gRPC and one for HTTP. The protected methods run on that
  * executor.
  */
 public abstract class RpcCall {
