@@ -7,6 +7,7 @@ import re
 from collections.abc import Callable, Sequence
 from datetime import UTC, datetime
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from frameworks import LOADED, STORED, embed, run_guide_example
@@ -481,6 +482,14 @@ def test_small_values_can_replace_many_large_ones(client: Client, name: str) -> 
     store.put_all([(key, {"text": "x" * 1_000_000}) for key in keys])
     store.put_all([(key, {}) for key in keys])
     assert store.get_all() == {key: {} for key in keys}
+
+
+def test_a_batch_that_may_have_been_applied_is_not_split(monkeypatch: pytest.MonkeyPatch) -> None:
+    transaction = Mock(side_effect=quorate.TooLargeError("", outcome=quorate.Outcome.UNKNOWN))
+    monkeypatch.setattr(Client, "transaction", transaction)
+    with Client("http://unused:7402") as client, pytest.raises(quorate.TooLargeError):
+        QuorateKVStore(client, "p/").put_all([("a", {}), ("b", {})])
+    assert transaction.call_count == 1
 
 
 def test_a_language_enables_stemming(client: Client, name: str) -> None:

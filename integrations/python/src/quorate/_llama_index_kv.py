@@ -13,7 +13,7 @@ from ._transport import Json
 from ._values import string
 from ._vector_store import blocking
 from .client import Client
-from .errors import TooLargeError
+from .errors import Outcome, TooLargeError
 from .transactions import Op
 
 _MAX_KEY_BYTES = 4096
@@ -61,9 +61,9 @@ class QuorateKVStore(BaseKVStore):
     def _write(self, batch: list[Op]) -> None:
         try:
             self._client.transaction(then=batch)
-        except TooLargeError:
+        except TooLargeError as error:
             # If the cluster keeps previous values, the replaced ones count against the limit too.
-            if len(batch) == 1:
+            if len(batch) == 1 or error.outcome is not Outcome.NOT_APPLIED:
                 raise
             self._write(batch[: len(batch) // 2])
             self._write(batch[len(batch) // 2 :])
