@@ -8,6 +8,7 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.fault.FileCorruption;
 import io.quorate.client.WriteConcern;
+import io.quorate.server.ratis.log.OfflineLogEditor;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -62,6 +63,44 @@ class LogRecoveryIT {
               cluster.awaitAllServing();
               assertAllKeys(cluster);
               assertEquals(id, cluster.status(damaged).id());
+            });
+  }
+
+  @Test
+  void nodeWhoseStateCoversItsLogHoleLeadsAFollowerThatNeedsASnapshot() throws Exception {
+    Cluster.named("log-hole-covered")
+        .inProcess()
+        .run(
+            cluster -> {
+              var leader = cluster.leader();
+              var damaged = cluster.followers().getFirst();
+              var lagging = cluster.followers().getLast();
+              var log = damaged.group().resolve("current");
+              lagging.kill();
+              write(cluster, "majority");
+              Await.until(
+                  damaged + " is cut off with no unapplied entry",
+                  Cluster.TIMEOUT,
+                  () -> {
+                    cluster.network().link(leader.name(), damaged.name()).drop();
+                    var applied = damaged.status().raft().appliedIndex();
+                    var sent = OfflineLogEditor.end(leader.group().resolve("current")).index();
+                    if (applied < sent) cluster.network().heal();
+                    return applied >= sent;
+                  },
+                  cluster::describe);
+              leader.kill();
+              // A shutdown flushes the state, so the node will discard its log and lose nothing.
+              damaged.terminate();
+              FileCorruption.zeroSector(log, OPEN_SEGMENT);
+              cluster.network().heal();
+
+              damaged.start();
+              lagging.start();
+              assertEquals(damaged, cluster.leader());
+              assertAllKeys(cluster);
+              leader.start();
+              cluster.awaitAllServing();
             });
   }
 
@@ -130,6 +169,8 @@ class LogRecoveryIT {
     var files = new HashMap<ClusterNode, Path>();
     for (var node : cluster.nodes()) {
       files.put(node, FileCorruption.zeroSector(node.group().resolve("current"), OPEN_SEGMENT));
+      // A state that happened to be flushed after the last write would make up for the hole.
+      node.wipeState();
       node.start();
     }
     files.forEach(LogRecoveryIT::awaitRecovering);

@@ -355,16 +355,18 @@ public final class QuorateRpcType implements RpcType {
     }
 
     /**
-     * Returns the log position that a snapshot must cover for a lagging follower to catch up, or
-     * null if no snapshot is needed. The position is one index higher than Ratis would ask for.
-     * Otherwise, a follower whose log ends just before the start of the leader's log would decline
-     * the snapshot. That follower would then be stuck, because Ratis cannot send entries that
-     * directly follow a purged entry.
+     * Returns the position of the first entry that the leader can send to a follower that needs a
+     * snapshot, or null if it needs none. Ratis always names the first entry of the log, but cannot
+     * send that entry without the term of its predecessor. A follower whose log ends just before it
+     * would decline the snapshot and be stuck, so the second entry is named in that case.
+     *
+     * <p>The term is known if the durable state ends at the predecessor. A later snapshot must not
+     * be required then, because the first entry may need this follower in order to be committed.
      */
     @Override
     public @Nullable TermIndex shouldNotifyToInstallSnapshot() {
       TermIndex first = isPaused() ? null : super.shouldNotifyToInstallSnapshot();
-      return first == null || first.getIndex() == 0
+      return first == null || first.getIndex() == 0 || getPrevious(first.getIndex()) != null
           ? first
           : TermIndex.valueOf(first.getTerm(), first.getIndex() + 1);
     }
