@@ -98,8 +98,9 @@ public final class EpochLogMigration {
       return OfflineLogEditor.lastConfigurationAfter(logDirectory, start - 1)
           .orElse(LogEntryProto.getDefaultInstance())
           .getConfigurationEntry();
-    } catch (IOException | IllegalStateException e) {
-      // The log may not have been repaired yet. Its recovery reports any damage.
+    } catch (IOException e) {
+      // The log may not have been repaired yet, in which case its recovery reports any damage.
+      // Another thread may also be renaming or deleting the segment as it enters an epoch.
       return RaftConfigurationProto.getDefaultInstance();
     }
   }

@@ -12,9 +12,10 @@ import java.util.zip.CRC32C;
  * {@code LogEntryProto} of that length (field 1 is the term, field 2 the index), and a big-endian
  * CRC32C of both.
  *
+ * @param entry the serialized entry, as a view of the segment's bytes
  * @param endOffset the offset in the segment of the first byte after the record
  */
-record LogRecord(TermIndex position, int endOffset) {
+record LogRecord(TermIndex position, ByteBuffer entry, int endOffset) {
   private static final int CHECKSUM_BYTES = 4;
   private static final int MAX_VARINT_BYTES = 5;
 
@@ -53,7 +54,7 @@ record LogRecord(TermIndex position, int endOffset) {
       return Optional.empty();
     }
     ByteBuffer data = segment.slice(frame.get().dataOffset(), frame.get().dataLength());
-    return position(data).map(position -> new LogRecord(position, end));
+    return position(data).map(position -> new LogRecord(position, data, end));
   }
 
   /**

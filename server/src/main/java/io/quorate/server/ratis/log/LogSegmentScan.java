@@ -7,8 +7,11 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
 
 /*
  * The open segment is preallocated with zeros and filled with records, which are acknowledged
@@ -60,7 +63,19 @@ final class LogSegmentScan {
    * @throws LogDamagedException if the segment is corrupt; the exception gives the offset
    */
   static Result scan(LogSegmentFile segment, TermIndex previous) throws IOException {
-    return new LogSegmentScan(segment, read(segment.file()), previous).scan();
+    return new LogSegmentScan(segment, read(segment.file()), previous).scan(_ -> {});
+  }
+
+  /**
+   * Reads and verifies the entire segment, and returns its records without a torn one.
+   *
+   * @throws LogDamagedException if the segment is corrupt
+   */
+  static List<LogRecord> records(LogSegmentFile segment) throws IOException {
+    List<LogRecord> records = new ArrayList<>();
+    var before = new TermIndex(0, segment.start() - 1);
+    new LogSegmentScan(segment, read(segment.file()), before).scan(records::add);
+    return records;
   }
 
   /**
@@ -152,7 +167,7 @@ final class LogSegmentScan {
     return new TermIndex(term, endIsKnown ? last.index() : VoteRestriction.UNKNOWN_INDEX);
   }
 
-  private Result scan() throws LogDamagedException {
+  private Result scan(Consumer<LogRecord> consumer) throws LogDamagedException {
     int offset = verifyHeader();
     while (offset < bytes.limit()) {
       Optional<LogRecord> record = LogRecord.read(bytes, offset);
@@ -160,6 +175,7 @@ final class LogSegmentScan {
         break;
       }
       accept(record.get().position(), offset);
+      consumer.accept(record.get());
       offset = record.get().endOffset();
     }
     if (!segment.isOpen()) {

@@ -13,16 +13,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.server.RaftServerConfigKeys;
-import org.apache.ratis.server.raftlog.segmented.LogSegment;
-import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
-import org.apache.ratis.util.SizeInBytes;
 
 /** Reads and truncates the files of a Raft log while Ratis does not have it open. */
 public final class OfflineLogEditor {
-  /** The size limit for reading an entry, which is far above the largest possible entry. */
-  private static final SizeInBytes MAX_ENTRY_SIZE = SizeInBytes.valueOf("64MB");
-
   private OfflineLogEditor() {}
 
   /**
@@ -108,30 +101,13 @@ public final class OfflineLogEditor {
       throws IOException {
     for (LogSegmentFile segment : LogSegmentFile.scan(current)) {
       if (segment.end().orElse(Long.MAX_VALUE) > index) {
-        read(
-            segment,
-            entry -> {
-              if (entry.getIndex() > index) {
-                consumer.accept(entry);
-              }
-            });
+        for (LogRecord record : LogSegmentScan.records(segment)) {
+          if (record.position().index() > index) {
+            consumer.accept(LogEntryProto.parseFrom(record.entry()));
+          }
+        }
       }
     }
-  }
-
-  private static void read(LogSegmentFile segment, Consumer<LogEntryProto> consumer)
-      throws IOException {
-    // A failed write can leave an empty file, which Ratis would delete instead of reading.
-    if (segment.sizeBytes() == 0) {
-      return;
-    }
-    LogSegment.readSegmentFile(
-        segment.file().toFile(),
-        LogSegmentPath.matchLogSegment(segment.file()).getStartEnd(),
-        MAX_ENTRY_SIZE,
-        RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION,
-        null,
-        consumer);
   }
 
   /**

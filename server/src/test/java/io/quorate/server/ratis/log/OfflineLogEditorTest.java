@@ -5,6 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.quorate.command.TermIndex;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,6 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** Tests the truncation of logs that Ratis wrote. */
 @Tag("integration")
@@ -94,6 +98,24 @@ class OfflineLogEditorTest {
     Path empty = Files.createFile(log.resolve("log_inprogress_" + (last.index() + 1)));
     assertEquals(Optional.empty(), OfflineLogEditor.lastConfigurationAfter(log, last.index()));
     assertTrue(Files.exists(empty));
+  }
+
+  @Test
+  void leavesItToTheCallerToReportAnUnreadableSegment() throws IOException {
+    Path segment = LogSegmentFile.scan(log).getLast().file();
+    Files.delete(segment);
+    // Like a file that is deleted concurrently, a directory is listed but cannot be read.
+    Files.createDirectories(segment.resolve("content"));
+    var logged = new ListAppender<ILoggingEvent>();
+    var logger = (Logger) LoggerFactory.getLogger("org.apache.ratis.server.raftlog");
+    logged.start();
+    logger.addAppender(logged);
+    try {
+      assertThrows(IOException.class, () -> OfflineLogEditor.lastConfigurationAfter(log, -1));
+    } finally {
+      logger.detachAppender(logged);
+    }
+    assertEquals(List.of(), logged.list);
   }
 
   @Test
