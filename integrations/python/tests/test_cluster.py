@@ -332,12 +332,16 @@ def test_credentials(endpoints: list[str], name: str) -> None:
         written = client.put(name, "value")
         assert client.with_options(after=written.token).get(name)
         assert len(client.status()["nodes"]) == 3
+    # The client retries until its deadline, which may interrupt the last attempt.
     with (
         Client(endpoints[1], timeout=1) as client,
-        pytest.raises(quorate.NotLeaderError) as failure,
+        pytest.raises((quorate.NotLeaderError, quorate.RequestTimeoutError)) as failure,
     ):
         client.put(name, "value")
-    assert endpoints[0] in str(failure.value) and failure.value.outcome is Outcome.NOT_APPLIED
+    assert endpoints[0] in str(failure.value)
+    assert (
+        failure.value.outcome is Outcome.NOT_APPLIED or failure.type is quorate.RequestTimeoutError
+    )
     with Client(endpoints, token="wrong") as client, pytest.raises(quorate.UnauthenticatedError):
         client.get(name)
     strict = ssl.create_default_context(cafile=os.environ["QUORATE_CACERT"])

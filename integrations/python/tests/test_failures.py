@@ -167,6 +167,20 @@ def test_redirects(
     assert script.hosts == ["a", httpx.URL(location).host if followed else "b", "a"]
 
 
+@pytest.mark.parametrize("frozen", [False, True])
+def test_error_names_the_redirect_that_was_not_followed(
+    frozen: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.delenv("QUORATE_TOKEN_FILE", raising=False)
+    redirect = error("NOT_LEADER", status=307, Location=f"{B}/v1/key")
+    script = Script(redirect, FROZEN if frozen else redirect)
+    expected = quorate.RequestTimeoutError if frozen else quorate.NotLeaderError
+    with Client(A, token="token", transport=script, timeout=1) as client:
+        with pytest.raises(expected, match=f"add {B} to the endpoints") as failure:
+            client.put("k", "v")
+    assert failure.value.outcome is (Outcome.UNKNOWN if frozen else Outcome.NOT_APPLIED)
+
+
 def test_node_settings_are_never_sent_to_another_node() -> None:
     script = Script(REFUSED)
     with Client([A, B], transport=script, timeout=0.3) as client:
