@@ -24,6 +24,8 @@ import io.quorate.etcd.proto.AuthenticateRequest;
 import io.quorate.etcd.proto.ClusterGrpc;
 import io.quorate.etcd.proto.DeleteRangeRequest;
 import io.quorate.etcd.proto.KVGrpc;
+import io.quorate.etcd.proto.LeaseGrpc;
+import io.quorate.etcd.proto.LeaseKeepAliveRequest;
 import io.quorate.etcd.proto.MaintenanceGrpc;
 import io.quorate.etcd.proto.Member;
 import io.quorate.etcd.proto.MemberListRequest;
@@ -119,12 +121,15 @@ class EtcdAvailabilityIT {
 
   @Test
   @Tag(Tier.ETCD)
-  void onlyCallsThatRequireALeaderFailWithoutOne() throws Exception {
+  void aNodeThatIsCutOffEndsWatchesAndCallsThatRequireALeader() throws Exception {
     ClusterNode node = cluster.followers().getFirst();
     Channel plain = EtcdCluster.channel(cluster, node);
     Channel strict = withMetadata(plain, "hasleader", "true");
     var plainWatch = watch(plain, "healed");
     var strictWatch = watch(strict, "healed");
+    var renewals = LeaseGrpc.newBlockingV2Stub(strict).leaseKeepAlive();
+    renewals.write(LeaseKeepAliveRequest.newBuilder().setID(1).build());
+    assertEquals(0, renewals.read().getTTL());
     for (ClusterNode other : cluster.nodes()) {
       if (!other.equals(node)) {
         cluster.network().link(other.name(), node.name()).drop();
@@ -132,7 +137,11 @@ class EtcdAvailabilityIT {
       }
     }
     try {
-      assertFails(Code.UNAVAILABLE, "etcdserver: no leader", strictWatch::read);
+      // Clients resume after this error, and give up if the next node has no leader either.
+      assertFails(Code.UNAVAILABLE, "resume the watch on another node", plainWatch::read);
+      assertFails(Code.UNAVAILABLE, "leader", strictWatch::read);
+      assertFails(Code.UNAVAILABLE, "etcdserver: no leader", renewals::read);
+      assertFails(Code.UNAVAILABLE, "etcdserver: no leader", () -> watch(strict, "healed"));
       assertFails(
           Code.UNAVAILABLE,
           "etcdserver: no leader",
@@ -141,8 +150,9 @@ class EtcdAvailabilityIT {
     } finally {
       cluster.network().heal();
     }
+    var resumed = await().ignoreExceptions().until(() -> watch(strict, "healed"), _ -> true);
     cluster.client().kv().put("healed", "1");
-    assertEquals(1, plainWatch.read().getEventsCount());
+    assertEquals(1, resumed.read().getEventsCount());
     KVGrpc.newBlockingStub(strict).range(LOCAL_GET);
   }
 
