@@ -192,7 +192,9 @@ public final class HttpFuzzer {
     var request = toRequest(input);
     var operations = generator.operations().stream().filter(o -> o.matches(request)).toList();
     if ((role == Role.ADMIN && operations.stream().anyMatch(o -> DESTRUCTIVE.contains(o.id())))
-        || FuzzedNode.isReserved(role, request.target() + request.body())) {
+        || FuzzedNode.isReserved(role, request.target() + request.body())
+        // The page token from an administrator's response may contain a secret key.
+        || node.containsCanary(request.toString().getBytes(ISO_8859_1))) {
       return;
     }
     var response = connections.get(role.selector()).send(request);
