@@ -139,6 +139,15 @@ class MigrationGuideIT {
     assertKeys(Map.of(bytes("a"), bytes("1")), Map.of());
   }
 
+  @Test
+  void raisesTheRevisionAboveThoseOfEtcd() throws Exception {
+    var nowMicros = TimeUnit.MILLISECONDS.toMicros(System.currentTimeMillis());
+    run("quorate kv put imported 1");
+    run(block("--in-place").replace("/mnt/backups", directory.resolve("backups").toString()));
+    assertKeys(Map.of(bytes("imported"), bytes("1")), Map.of());
+    assertTrue(CLUSTER.get().client().kv().put("new", "2").revision() > nowMicros);
+  }
+
   private void startEtcd(String url, String options) throws IOException {
     environment.put("ETCDCTL_ENDPOINTS", url);
     start(
