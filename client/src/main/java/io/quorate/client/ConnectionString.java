@@ -70,6 +70,8 @@ record ConnectionString(List<String> endpoints, boolean https, Map<String, Strin
       hint = "; pass each endpoint separately, or use connectionString";
     } else if (text.contains("://")) {
       hint = URL_HINT;
+    } else if (!hasPort && !portOptional) {
+      hint = "; add the port, normally " + DEFAULT_PORT;
     }
     throw new IllegalArgumentException(
         "endpoint must be HOST:PORT, where HOST consists of letters, digits, '-' and '.', or is an IPv6 address in brackets; found \"%s\"%s"

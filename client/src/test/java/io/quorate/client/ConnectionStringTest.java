@@ -85,8 +85,12 @@ class ConnectionStringTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"http://n1:7402/v1, gRPC address", "'n1:7400,n2:7400', connectionString"})
-  void rejectsAUrlOrAListAsAnEndpointWithAHint(String text, String hint) {
+  @CsvSource({
+    "http://n1:7402/v1, gRPC address",
+    "'n1:7400,n2:7400', connectionString",
+    "localhost, add the port"
+  })
+  void rejectsAMalformedEndpointWithAHint(String text, String hint) {
     var failure =
         assertThrows(IllegalArgumentException.class, () -> QuorateClient.builder().endpoints(text));
     assertTrue(String.valueOf(failure.getMessage()).contains(hint), failure.getMessage());
