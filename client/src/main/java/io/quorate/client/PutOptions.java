@@ -88,6 +88,10 @@ public record PutOptions(
    *     absent key
    */
   public PutOptions ifRevision(long revision) {
+    if (revision == 0) { // In etcd, this is how a put requires an absent key.
+      throw new IllegalArgumentException(
+          "revision must be at least 1; found 0; to create a key, use ifAbsent()");
+    }
     return with(precondition.withRevision(revision));
   }
 

@@ -108,7 +108,9 @@ class ValuesTest {
   @Test
   void rejectsInvalidRevisionsAndTimesToLive() {
     var put = PutOptions.defaults();
-    assertThrows(IllegalArgumentException.class, () -> put.ifRevision(0));
+    var zero = assertThrows(IllegalArgumentException.class, () -> put.ifRevision(0));
+    assertTrue(String.valueOf(zero.getMessage()).contains("ifAbsent()"), zero.getMessage());
+    assertThrows(IllegalArgumentException.class, () -> put.ifRevision(-1));
     assertThrows(IllegalArgumentException.class, () -> put.ifRevision(1).ifAbsent());
     assertThrows(IllegalArgumentException.class, () -> put.withTtl(Duration.ZERO));
     assertThrows(IllegalArgumentException.class, () -> put.withTtl(Duration.ofDays(4000)));
