@@ -141,6 +141,12 @@ final class CertsCreateCommand extends Subcommand {
     if (newCa) pairs.put(CA, authority.root());
     requests.forEach((name, request) -> pairs.put(name, request.issue(authority, expires)));
     for (var pair : pairs.entrySet()) directory.write(pair.getKey(), pair.getValue());
+    if (newCa) {
+      output()
+          .note(
+              "Created a new CA. To issue certificates for an existing cluster, set --dir to the"
+                  + " directory of its CA instead.");
+    }
     if (expires.equals(caExpires)) {
       output().note("The certificates expire together with the CA, at " + caExpires + ".");
     }

@@ -57,6 +57,12 @@ class CertsCommandsTest {
   }
 
   @Test
+  void reportsThatTheCaIsNew() {
+    assertTrue(certs(ExitCode.OK, "create --node n1=db1").err().contains("Created a new CA"));
+    assertEquals("", certs(ExitCode.OK, "create --node n2=db2").err());
+  }
+
+  @Test
   void replacesACertificateOnlyOnRequestAndNeverTheCa() throws IOException {
     certs(ExitCode.OK, "create --node n1=db1");
     var ca = Files.readString(tls.ca());
