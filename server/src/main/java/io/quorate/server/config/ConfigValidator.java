@@ -191,7 +191,8 @@ final class ConfigValidator {
               + self.address()
               + ", but the node advertises "
               + address
-              + " (advertise_host, listen.grpc_port)");
+              + " (advertise_host, listen.grpc_port); update the entry if this node moves or"
+              + " replaces that member, or else choose another node.name");
     }
     if (get(NodeSettings.ROLE) != IntendedRole.VOTER) {
       addProblem(

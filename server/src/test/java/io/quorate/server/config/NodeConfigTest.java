@@ -262,7 +262,8 @@ class NodeConfigTest {
         "state.flush_bytes           | 1GiB   | must be at most raft.log_retention_bytes 512MiB",
         "listen.http_port            | 7401   | listen.raft_port uses the same port",
         "members                     | n1=127.0.0.1:9 | lists this node at 127.0.0.1:9, but the"
-            + " node advertises 127.0.0.1:7400",
+            + " node advertises 127.0.0.1:7400 (advertise_host, listen.grpc_port); update the"
+            + " entry",
         "members                     | a=h:1,b=h:1 | the address h:1 is listed twice",
         "members                     | a=h:1,a=i:1 | the name a is listed twice",
       })
