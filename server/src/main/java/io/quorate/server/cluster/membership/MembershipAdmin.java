@@ -69,7 +69,8 @@ public final class MembershipAdmin {
             .orElseThrow(
                 () ->
                     RequestException.refused(
-                        "no response from " + address + "; start the node first"))
+                        "no response from %s; check that the node is running and that this is its gRPC port, and look for TLS errors in its log"
+                            .formatted(address)))
             .getSelf();
     registration.checkWitness(peer);
     String role = intendedRole(peer, requestedRole);

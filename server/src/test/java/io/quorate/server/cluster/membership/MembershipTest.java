@@ -767,6 +767,7 @@ class MembershipTest {
     RequestException unreachable =
         assertThrows(RequestException.class, () -> admin.add("x:0", "voter", soon()));
     assertEquals(ErrorCode.REFUSED, unreachable.error().getCode());
+    assertTrue(unreachable.error().getMessage().contains("TLS errors"), unreachable::getMessage);
     network.startNode(D, "another group");
     RequestException member =
         assertThrows(RequestException.class, () -> admin.add("d:0", "voter", soon()));
