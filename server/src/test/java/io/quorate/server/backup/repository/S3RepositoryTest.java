@@ -525,8 +525,8 @@ class S3RepositoryTest {
   void aLockExpiresIfItIsNotRenewed() throws Exception {
     try (var node = new SourceNode(temp.resolve("n2"))) {
       node.put("key", "value");
-      repository.put(
-          RepositoryLock.PREFIX + "backup-killed", Files.write(temp.resolve("file"), new byte[1]));
+      // Other releases share the repository, so the name of a lock must not change.
+      repository.put("running/backup-killed", Files.write(temp.resolve("file"), new byte[1]));
       backup(openStore(), node);
       assertThrows(RepositoryLockedException.class, () -> openStore().prune(1, false));
       now = now.plus(RepositoryLock.TTL);
