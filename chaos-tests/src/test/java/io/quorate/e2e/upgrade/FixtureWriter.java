@@ -18,12 +18,14 @@ import io.quorate.client.Filter;
 import io.quorate.client.Grant;
 import io.quorate.client.Permission;
 import io.quorate.client.PutOptions;
+import io.quorate.client.Quantization;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.WriteInfo;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
+import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.document.SearchIndex;
 import io.quorate.engine.Engine;
@@ -32,9 +34,11 @@ import io.quorate.proto.internal.v1.LogBatch;
 import io.quorate.proto.internal.v1.LogCommand;
 import io.quorate.proto.internal.v1.LogEntry;
 import io.quorate.proto.v1.AuthChange;
+import io.quorate.proto.v1.ChangeHeader;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.proto.v1.ScanPage;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.server.api.RequestException;
@@ -44,12 +48,23 @@ import io.quorate.server.backup.restore.RestoreJob;
 import io.quorate.server.backup.restore.RestorePlanner;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.ReplicationSettingsStore;
+import io.quorate.server.peer.SnapshotClient;
+import io.quorate.server.peer.SnapshotRequester;
+import io.quorate.server.raft.Ballot;
+import io.quorate.server.raft.EffectiveReplicationMode;
+import io.quorate.server.raft.EpochHistory;
+import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.ratis.log.TruncationMarker;
 import io.quorate.server.ratis.log.VoteRestriction;
+import io.quorate.server.replication.rollback.RollbackStore;
+import io.quorate.server.replication.snapshot.SnapshotFetcher;
+import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.server.rpc.NodeChannels;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.datadir.GroupDirectory;
+import io.quorate.store.Checkpoint;
 import io.quorate.store.DurableFiles;
+import io.quorate.store.StateDirectory;
 import io.quorate.store.StoreOptions;
 import java.io.IOException;
 import java.net.URI;
@@ -69,6 +84,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.Set;
+import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
@@ -81,6 +98,16 @@ import java.util.zip.ZipOutputStream;
 final class FixtureWriter {
   static final DocumentQuery FIRST_BOOK =
       DocumentQuery.where(Filter.gte("year", 1800)).ascending("year").withLimit(1);
+
+  static final CollectionOptions POEMS =
+      CollectionOptions.vectors(1, DistanceMetric.DOT)
+          .withTextFields("body")
+          .withLanguage("english")
+          .withCandidates(60)
+          .withQuantization(Quantization.OFF);
+
+  static final ChangeHeader REPLAY_WRITE =
+      ChangeHeader.newBuilder().setTerm(7).setIndex(40).build();
 
   /** Cluster time does not advance while no node runs, so this never expires in a fixture. */
   private static final Duration TTL = Duration.ofDays(30);
@@ -204,13 +231,45 @@ final class FixtureWriter {
     try (var client = member.clientBuilder().build()) {
       awaitArchived(store, client.kv().put("greeting", "second").write());
       awaitIndexed(client, "notes");
+      awaitIndexed(client, "poems");
     }
+    writeStagedSnapshots();
     cluster.stop("n1");
+    var rollbacks = new RollbackStore(member.data().resolve("rollback"), "n1");
+    var name = rollbacks.handle(RollbackRequest.getDefaultInstance()).getRollbacks(0).getName();
+    var _ =
+        rollbacks.handle(
+            RollbackRequest.newBuilder().setName(name).addReplayWrites(REPLAY_WRITE).build());
     var job = new RestoreJob(store, RestorePlanner.of(store).latest());
     job.once("first");
     var _ =
         job.into(List.of(config(work.resolve("restored"), Map.of("members", "n1=127.0.0.1:7400"))));
     pack("repository");
+  }
+
+  /** Writes a witness's unusable state, and the downloads of a full sync and of a restore. */
+  private void writeStagedSnapshots() throws Exception {
+    var files = new GroupDirectory(work.resolve("staged"));
+    var group = DataDirectory.readEnteredGroup(member.data()).orElseThrow();
+    try (var channels = new NodeChannels();
+        var fetcher = witnessFetcher(files, channels, group.peers().getFirst().id())) {
+      var staged = fetcher.fetch(List.of(member.address()), group.groupId(), 1).get();
+      values.setProperty("group", group.groupId());
+      files.install(Checkpoint.read(staged.directory()));
+    }
+    Files.createDirectories(files.restored().resolveSibling(""));
+    try (var engine = Engine.open(files.state(), StoreOptions.SMALL)) {
+      var _ = engine.checkpoint(files.restored());
+    }
+    new StateDirectory(files.state()).markUnusable("a damaged table");
+    pack("staged");
+  }
+
+  static SnapshotFetcher witnessFetcher(GroupDirectory files, NodeChannels channels, String nodeId)
+      throws IOException {
+    var client = new SnapshotClient(channels::to, SnapshotRequester.member(nodeId, true));
+    return new SnapshotFetcher(
+        files.root(), client, TransferConfig.DEFAULT, new SnapshotFetcher.Totals());
   }
 
   private void fill(QuorateClient client) {
@@ -230,6 +289,10 @@ final class FixtureWriter {
     var notes = client.collection("notes");
     notes.create(CollectionOptions.documents().withTextFields("body"));
     notes.insert(Document.of("long").with("body", "large enough for an index ".repeat(2_000)));
+    var poems = client.collection("poems");
+    poems.create(POEMS);
+    cli("doc", "export", "poems", output.resolve("poems.jsonl").toString());
+    poems.insert(Document.of("long").with("body", "the wandering daffodils dance ".repeat(2_000)));
     var auth = client.admin().auth();
     auth.createRole("reader", List.of(Grant.keys(Permission.READ, "greeting")));
     auth.createUser("ada", List.of("reader"));
@@ -292,6 +355,11 @@ final class FixtureWriter {
       client.kv().put("greeting", "watched");
       values.setProperty("watch-cursor", watch.iterator().next().cursor());
     }
+    try (var watch = client.kv().watchPrefix("app/").withSnapshot().open()) {
+      var events = watch.iterator();
+      var _ = events.next();
+      values.setProperty("snapshot-cursor", events.next().cursor());
+    }
     var page = scan(member.address(), ByteString.EMPTY).getNextPage();
     values.setProperty("scan-page", HexFormat.of().formatHex(page.toByteArray()));
     values.setProperty(
@@ -328,6 +396,7 @@ final class FixtureWriter {
           new ReplicationSettingsStore(config, Optional::empty)
               .configure("{\"role\": \"primary\", \"log_size\": 5000}");
     }
+    writePromotion(root.resolve("promotion"));
     var group = new GroupDirectory(root.resolve("group"));
     Files.createDirectories(group.log());
     var _ = group.isWitness(true);
@@ -336,6 +405,37 @@ final class FixtureWriter {
     TruncationMarker.begin(group.log(), 35);
     ClusterFile.of(root, 3, 1, 7400, Map.of("preset", "wan")).withMirrors(1).withTls().save();
     pack("small-files");
+  }
+
+  /** Writes every optional field of {@code node.json}, for a node that has lost its log once. */
+  private static void writePromotion(Path root) throws IOException {
+    try (var directory = DataDirectory.open(root, "quorate", "n1")) {
+      directory.enter(firstEpoch(directory.nodeId()));
+      DurableFiles.deleteTree(directory.groups());
+    }
+    try (var directory = DataDirectory.open(root, "quorate", "n1")) {
+      directory.recordInitialMembers(List.of("n1", "n2"));
+      directory.enter(firstEpoch(directory.nodeId()));
+      directory.enterEpoch(secondEpoch(directory.nodeId()));
+      directory.promise(new Ballot(3, "third"));
+    }
+  }
+
+  static GroupSpec firstEpoch(String nodeId) {
+    var peers =
+        List.of(
+            new GroupSpec.Member(nodeId, "n1", "n1:7400", "n1:7401", "n1:7402", true),
+            new GroupSpec.Member("id-2", "n2", "n2:7400", "n2:7401", "n2:7402", false));
+    return new GroupSpec(
+        new UUID(0, 1).toString(), 1, peers, null, new EffectiveReplicationMode("sync", 2));
+  }
+
+  static GroupSpec secondEpoch(String nodeId) {
+    var first = firstEpoch(nodeId);
+    var ancestor = new EpochHistory.Ancestor(first.epochId(), 1, 7, 40, true, true);
+    var set = new ReplicaSet(nodeId, Set.of(nodeId), 1, "async", 1, true, 2);
+    var history = new EpochHistory("second", List.of(ancestor), set, List.of(), false, "consensus");
+    return new GroupSpec(first.groupId(), 2, first.peers(), history);
   }
 
   static NodeConfig config(Path directory, Map<String, String> settings) {

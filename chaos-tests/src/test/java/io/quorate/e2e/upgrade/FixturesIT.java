@@ -42,6 +42,8 @@ import io.quorate.harness.local.ClusterFile;
 import io.quorate.proto.internal.v1.LogBatch;
 import io.quorate.proto.v1.AuthUser;
 import io.quorate.proto.v1.GetDocuments;
+import io.quorate.proto.v1.RollbackPart;
+import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.ProgressListener;
@@ -51,8 +53,11 @@ import io.quorate.server.backup.restore.RestorePlan;
 import io.quorate.server.backup.restore.RestorePlanner;
 import io.quorate.server.config.ReplicationSettings;
 import io.quorate.server.node.Version;
+import io.quorate.server.raft.Ballot;
 import io.quorate.server.ratis.log.TruncationMarker;
 import io.quorate.server.ratis.log.VoteRestriction;
+import io.quorate.server.replication.rollback.RollbackStore;
+import io.quorate.server.rpc.NodeChannels;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.datadir.GroupDirectory;
 import io.quorate.server.storage.state.AuthPolicyStore;
@@ -150,6 +155,7 @@ class FixturesIT {
           view.changes(view.firstChange(), 1000),
           view.lastChange(),
           view.lastTrimmedChange(),
+          view.history(),
           view.nodes(),
           view.isRemoved("id-3"),
           view.elections(10),
@@ -195,7 +201,9 @@ class FixturesIT {
     assertEquals(List.of("long"), ids(client.collection("notes").search("index", 1)));
     assertTrue(
         client.admin().elections(10).stream().map(Election::trigger).anyMatch("bootstrap"::equals));
+    assertEquals(List.of("long"), ids(client.collection("poems").search("wanders", 1)));
     assertRollback(client);
+    assertRollbackFiles(new RollbackStore(node.data().resolve("rollback"), "n1"));
     assertTokens(fixtures, client, node.address());
     var retry = FixtureWriter.putIdempotently(node);
     assertEquals(Optional.of("true"), retry.headers().firstValue("Idempotency-Replayed"));
@@ -244,6 +252,16 @@ class FixturesIT {
     assertEquals(List.of("greeting=discarded", "emma=false"), records);
   }
 
+  private static void assertRollbackFiles(RollbackStore store) {
+    var rollback = store.handle(RollbackRequest.getDefaultInstance()).getRollbacks(0);
+    var request = RollbackRequest.newBuilder().setName(rollback.getName());
+    var changes = store.handle(request.setPart(RollbackPart.ROLLED_BACK_CHANGES).build());
+    assertEquals("greeting", changes.getChanges(0).getTargets(0).getKey().toStringUtf8());
+    assertEquals(changes.getChangesList().getLast().getIndex(), rollback.getLastIndex());
+    var replays = store.handle(request.setPart(RollbackPart.REPLAY_WRITES).build());
+    assertEquals(List.of(FixtureWriter.REPLAY_WRITE), replays.getChangesList());
+  }
+
   private static void assertTokens(Fixtures fixtures, QuorateClient client, String address)
       throws IOException {
     var token = ConsistencyToken.parse(fixtures.value("consistency-token"));
@@ -256,6 +274,10 @@ class FixturesIT {
     try (var watch = client.kv().watch("greeting").resumeAfter(cursor).open()) {
       assertEquals("third", watch.iterator().next().kv().orElseThrow().valueString());
     }
+    var unfinished = fixtures.value("snapshot-cursor");
+    try (var watch = client.kv().watchPrefix("app/").resumeAfter(unfinished).open()) {
+      assertEquals("app/ttl", watch.iterator().next().kv().orElseThrow().keyString());
+    }
     var keys = FixtureWriter.scan(address, ByteString.fromHex(fixtures.value("scan-page")));
     assertEquals("app/leased", keys.getKvs(0).getKey().toStringUtf8());
     var query = FixtureWriter.FIRST_BOOK.after(fixtures.value("query-page"));
@@ -267,6 +289,9 @@ class FixturesIT {
       throws IOException {
     cliOn(address, "doc", "import", "copy", fixtures.file("books.jsonl").toString());
     assertBooks(client.collection("copy"));
+    cliOn(address, "doc", "import", "verses", fixtures.file("poems.jsonl").toString());
+    assertEquals(
+        FixtureWriter.POEMS, client.collection("verses").describe().orElseThrow().options());
     var progress = temp.resolve("progress");
     var resume = "--resume-file=" + progress;
     for (var name : List.of("keys.tsv", "keys.jsonl")) {
@@ -382,6 +407,27 @@ class FixturesIT {
 
   @ParameterizedTest
   @MethodSource(ALL)
+  void stagedSnapshotsAreFound(Fixtures fixtures) throws IOException {
+    var files = new GroupDirectory(fixtures.unpack("staged", temp));
+    assertEquals(
+        Optional.of("a damaged table"), new StateDirectory(files.state()).unusableReason());
+    try (var channels = new NodeChannels();
+        var fetcher = FixtureWriter.witnessFetcher(files, channels, "unused")) {
+      var staged = fetcher.staged().orElseThrow();
+      assertEquals(fixtures.value("group"), staged.groupId());
+      try (var engine = open(staged.directory());
+          var view = engine.view()) {
+        assertEquals("n1", view.nodes().getFirst().name());
+        assertEquals(0, engine.countKeys());
+        assertEquals(engine.applied(), staged.manifest().position());
+        assertEquals(engine.applied(), files.restoredPosition().orElseThrow());
+        assertEquals(engine.applied().index(), files.installedIndex());
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource(ALL)
   void smallFilesKeepTheirMeaning(Fixtures fixtures) throws IOException {
     var root = fixtures.unpack("small-files", temp);
     try (var directory = DataDirectory.open(root.resolve("node"), "quorate", "n1")) {
@@ -391,6 +437,14 @@ class FixturesIT {
       var config = FixtureWriter.config(directory.directory(), Map.of());
       assertEquals(5000, config.get(ReplicationSettings.LOG_SIZE));
       assertTrue(config.hasPrimary());
+    }
+    try (var directory = DataDirectory.open(root.resolve("promotion"), "quorate", "n1")) {
+      var id = directory.nodeId();
+      assertTrue(directory.isRejoining());
+      assertTrue(directory.matchesInitialMembers(List.of("n1", "n2")));
+      assertEquals(Optional.of(FixtureWriter.firstEpoch(id)), directory.formerGroup());
+      assertEquals(Optional.of(FixtureWriter.secondEpoch(id)), directory.enteredGroup());
+      assertEquals(Optional.of(new Ballot(3, "third")), directory.promisedBallot());
     }
     var group = new GroupDirectory(root.resolve("group"));
     assertTrue(group.isWitness(false));
