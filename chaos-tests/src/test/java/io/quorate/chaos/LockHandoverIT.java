@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests that a lock holder learns of its lease's expiration, through {@code
- * LeaseKeepAlive.ended()}, before another client can acquire the lock.
+ * LeaseKeepAlive.completion()}, before another client can acquire the lock.
  *
  * <p>Each round changes the leader and then pauses the only node that the holder is connected to,
  * while another client waits for the locks. Both clients run in one process, so their timestamps

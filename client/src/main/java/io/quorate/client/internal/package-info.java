@@ -10,10 +10,10 @@
  * the waiting thread.
  *
  * <p>Each client has one {@link io.quorate.client.internal.ClientEventLoop}, whose thread also
- * performs the socket I/O. Calls, sessions, members and connections are confined to that thread and
- * need no locks; application threads only add calls to a queue. Futures of the asynchronous API
- * complete on a separate thread so that application code cannot stall the event loop. Blocking
- * calls are woken directly by the event loop.
+ * performs the socket I/O and may be shared with other clients. Calls, sessions, members and
+ * connections are confined to that thread and need no locks; application threads only add calls to
+ * a queue. Futures of the asynchronous API complete on a separate thread so that application code
+ * cannot stall the event loop. Blocking calls are woken directly by the event loop.
  */
 @NullMarked
 package io.quorate.client.internal;

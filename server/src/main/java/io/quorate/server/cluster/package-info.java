@@ -8,7 +8,7 @@
  *   <li>{@code election}: leadership transfers and the election history
  *   <li>{@code failover}: detecting a leader failure before the election timeout
  *   <li>{@code stall}: diagnosing why this node lost leadership
- *   <li>{@code warmup}: warming up the failover code path after startup
+ *   <li>{@code settings}: publishing and comparing the members' settings
  *   <li>{@code status}: cluster status and the ok-to-stop check
  *   <li>{@code admin}: the administration API on top of these
  * </ul>

@@ -71,7 +71,7 @@ public final class RequestSettings {
           integer(1, 10_000),
           64,
           "The maximum number of open scan cursors, each of which pins a snapshot of the state. At"
-              + " the limit, the cursor that has been idle longest is closed.");
+              + " the limit, the client with the most cursors loses one.");
 
   public static final Setting<Duration> CURSOR_TIMEOUT =
       GROUP.constant(

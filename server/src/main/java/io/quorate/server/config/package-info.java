@@ -3,8 +3,8 @@
  * feature, such as {@link io.quorate.server.config.WatchSettings}. {@link
  * io.quorate.server.config.NodeConfig#load} resolves each one from flags, the environment, the
  * settings saved at run time, the file and the defaults, in that order of precedence. It validates
- * each value and the constraints between values, and reports all problems together. The
- * configuration is read once and is immutable afterward.
+ * each value and the constraints between values, and reports all problems together. A {@code
+ * NodeConfig} is immutable.
  *
  * <p>To add a setting, declare its constant, read it with {@link
  * io.quorate.server.config.NodeConfig#get}, and regenerate the reference with {@code

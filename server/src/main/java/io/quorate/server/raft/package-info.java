@@ -1,6 +1,6 @@
 /**
  * The consensus interfaces that the rest of the server uses: leadership, membership, replication
- * progress and proposals. This package does not depend on Ratis; the {@code ratis} subpackage
+ * progress and proposals. This package does not depend on Ratis; the {@code ratis} package
  * implements {@link io.quorate.server.raft.Consensus} with it.
  *
  * <p>{@link io.quorate.server.raft.CommitPolicy} represents the replication mode, and explains

@@ -1,7 +1,7 @@
 /**
  * Implements the consensus interfaces of {@code io.quorate.server.raft} with Apache Ratis, and
- * exports Ratis' metrics. This package and its subpackages are the only server code that imports
- * {@code org.apache.ratis}.
+ * exports Ratis' metrics. This package, its subpackages and the workarounds in Ratis' own packages
+ * are the only server code that imports {@code org.apache.ratis}.
  *
  * <p>{@link io.quorate.server.ratis.RatisGroup} is the main implementation. {@link
  * io.quorate.server.ratis.RaftMemberSupervisor} restarts the local Raft member (a "division" in

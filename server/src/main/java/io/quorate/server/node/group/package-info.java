@@ -11,9 +11,11 @@
  *   <li>{@code LeaderStepDownHandler}: leadership transfers and their announcements
  *   <li>{@code ConsistencyChecks}: digest comparisons and scrubs
  *   <li>{@code ReplicationMonitor}: progress reports and replica lag
- *   <li>{@code RequestPipeline}: client reads and writes
+ *   <li>{@code RequestPipeline}: client reads, writes and watches
  *   <li>{@code GroupStorage}: flushing, log purging and snapshots
  *   <li>{@code ClusterManager}: membership, election history and status
+ *   <li>{@code GroupArchiveSource}: the log and status of the archive
+ *   <li>{@code GroupShipping}: log streams to mirrors
  * </ol>
  */
 @NullMarked

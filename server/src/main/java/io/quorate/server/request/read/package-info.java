@@ -17,8 +17,8 @@
  * recheck.
  *
  * <p>Threads: a single-key read that does not have to wait runs on the thread that starts it. After
- * a wait it runs on a virtual thread, and range reads run on a thread pool, so neither transport
- * threads nor the apply thread read from disk.
+ * a wait it runs on a virtual thread, and all other reads run on the threads of {@code
+ * ReadScheduler}, so neither transport threads nor the apply thread read from disk.
  */
 @NullMarked
 package io.quorate.server.request.read;
