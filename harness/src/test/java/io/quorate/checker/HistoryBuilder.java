@@ -21,10 +21,6 @@ final class HistoryBuilder {
     return History.of(operations);
   }
 
-  List<Operation> list() {
-    return operations;
-  }
-
   HistoryBuilder read(long from, long to, @Nullable Object value) {
     return add(OperationKind.READ, null, value, Outcome.OK, from, to);
   }

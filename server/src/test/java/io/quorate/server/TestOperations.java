@@ -94,10 +94,6 @@ public final class TestOperations {
     return of(it -> it.getLeaseGrantBuilder().setLeaseId(leaseId).setTtlMs(ttlMs));
   }
 
-  public static ClientOperation openSession(String client) {
-    return openSession(client, 0);
-  }
-
   public static ClientOperation openSession(String client, long sessionId) {
     return of(it -> it.getOpenSessionBuilder().setClient(client).setSessionId(sessionId));
   }

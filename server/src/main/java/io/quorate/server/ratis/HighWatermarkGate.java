@@ -249,13 +249,6 @@ final class HighWatermarkGate implements AutoCloseable {
   /**
    * Applies a committed log entry immediately if it has reached the write quorum, and otherwise
    * queues it until it has. Called by Ratis' state machine updater thread.
-   */
-  void offer(long index, @Nullable ReplicaSet next, Runnable apply) {
-    offer(new TermIndex(0, index), false, next, apply);
-  }
-
-  /**
-   * Applies the entry immediately if it is sufficiently replicated, and queues it otherwise.
    *
    * @param ownWrite whether this node proposed the entry and clients can observe its effect
    */

@@ -32,7 +32,6 @@ public final class CallerInterceptor implements ServerInterceptor {
           "quorate-caller-bin",
           ProtoUtils.metadataMarshaller(DelegatedCaller.getDefaultInstance()));
   private static final Context.Key<Caller> CALLER = Context.key("caller");
-  private static final Context.Key<Credentials> CONNECTION = Context.key("connection");
 
   private final TransportSecurity security;
 
@@ -75,11 +74,6 @@ public final class CallerInterceptor implements ServerInterceptor {
         channel, MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
-  /** Returns the identity of the current call's connection, regardless of any token. */
-  public static Credentials connection() {
-    return CONNECTION.get();
-  }
-
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
@@ -99,8 +93,7 @@ public final class CallerInterceptor implements ServerInterceptor {
                 Caller.Origin.NODE,
                 connection instanceof Credentials.NodeCertificate node ? node.name() : address,
                 new Credentials.Delegated(client));
-    return Contexts.interceptCall(
-        Context.current().withValues(CALLER, caller, CONNECTION, connection), call, headers, next);
+    return Contexts.interceptCall(Context.current().withValue(CALLER, caller), call, headers, next);
   }
 
   private static @Nullable DelegatedCaller delegatedCaller(Metadata headers) {

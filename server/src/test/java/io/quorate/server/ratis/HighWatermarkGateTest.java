@@ -43,7 +43,7 @@ class HighWatermarkGateTest {
   }
 
   private void offer(long index, @Nullable ReplicaSet next) {
-    gate.offer(index, next, () -> applied.add(index));
+    gate.offer(new TermIndex(0, index), false, next, () -> applied.add(index));
   }
 
   private void replicateTo(String member, long index) {
@@ -234,8 +234,8 @@ class HighWatermarkGateTest {
         new HighWatermarkGate(
             "p", epoch(initialSet(false), before, changed), this::storedOn, () -> {}, () -> {})) {
       firstPrimary.opened(0, Optional.of(before));
-      firstPrimary.offer(1, changed, () -> applied.add(1L));
-      firstPrimary.offer(2, initialSet(false), () -> applied.add(2L));
+      firstPrimary.offer(new TermIndex(0, 1), false, changed, () -> applied.add(1L));
+      firstPrimary.offer(new TermIndex(0, 2), false, initialSet(false), () -> applied.add(2L));
       matchIndexes.put("b", 1L);
       firstPrimary.onReplicationProgress();
       assertTrue(firstPrimary.isStartingEpoch());
@@ -254,9 +254,9 @@ class HighWatermarkGateTest {
         new HighWatermarkGate(
             "p", epoch(initialSet(false), before), this::storedOn, () -> {}, () -> {})) {
       firstPrimary.opened(0, Optional.empty());
-      firstPrimary.offer(1, before, () -> {});
+      firstPrimary.offer(new TermIndex(0, 1), false, before, () -> {});
       assertTrue(firstPrimary.needsEpochStartEntry());
-      firstPrimary.offer(2, initialSet(false), () -> {});
+      firstPrimary.offer(new TermIndex(0, 2), false, initialSet(false), () -> {});
       assertTrue(firstPrimary.isStartingEpoch());
       assertFalse(firstPrimary.needsEpochStartEntry());
     }
@@ -275,8 +275,8 @@ class HighWatermarkGateTest {
         new HighWatermarkGate(
             "p", epoch(initialSet(false), before), this::storedOn, () -> {}, () -> {})) {
       firstPrimary.opened(0, Optional.of(before));
-      firstPrimary.offer(1, initialSet(false), () -> applied.add(1L));
-      firstPrimary.offer(2, asyncSet, () -> applied.add(2L));
+      firstPrimary.offer(new TermIndex(0, 1), false, initialSet(false), () -> applied.add(1L));
+      firstPrimary.offer(new TermIndex(0, 2), false, asyncSet, () -> applied.add(2L));
       Awaitility.await().until(firstPrimary::isSettled);
       assertEquals(List.of(), applied);
       matchIndexes.put("a", 2L);
@@ -292,9 +292,9 @@ class HighWatermarkGateTest {
     try (HighWatermarkGate firstPrimary =
         new HighWatermarkGate("p", epoch(asyncSet, before), this::storedOn, () -> {}, () -> {})) {
       firstPrimary.opened(0, Optional.of(before));
-      firstPrimary.offer(1, null, () -> applied.add(1L));
+      firstPrimary.offer(new TermIndex(0, 1), false, null, () -> applied.add(1L));
       assertEquals(List.of(), applied);
-      firstPrimary.offer(2, asyncSet, () -> applied.add(2L));
+      firstPrimary.offer(new TermIndex(0, 2), false, asyncSet, () -> applied.add(2L));
       Awaitility.await().until(() -> applied.size() == 2);
     }
   }

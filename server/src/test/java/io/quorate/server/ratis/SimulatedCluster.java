@@ -683,7 +683,7 @@ final class SimulatedCluster implements AutoCloseable {
     private void offer(long upTo) {
       while (offered < upTo) {
         SimulatedEntry item = log.get(offered++);
-        gate().offer(offered, item.replicas, () -> apply(item));
+        gate().offer(new TermIndex(0, offered), false, item.replicas, () -> apply(item));
       }
       settle();
     }
