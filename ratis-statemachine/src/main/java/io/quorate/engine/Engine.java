@@ -782,7 +782,6 @@ public final class Engine implements AutoCloseable {
         summary.applied(),
         durable,
         unflushedBytes(),
-        store.property("rocksdb.cur-size-all-mem-tables"),
         store.diskBytes(),
         summary.changes().first(),
         summary.changes().next(),
@@ -804,7 +803,6 @@ public final class Engine implements AutoCloseable {
    *
    * @param unflushedBytes the bytes written since the last flush, which are replayed from the log
    *     after a crash
-   * @param memoryBytes the size of the write buffers
    * @param diskBytes the size of the database files
    * @param firstChange the counter of the oldest retained change
    * @param nextChange the counter that the next change will get
@@ -814,7 +812,6 @@ public final class Engine implements AutoCloseable {
       TermIndex applied,
       TermIndex durable,
       long unflushedBytes,
-      long memoryBytes,
       long diskBytes,
       long firstChange,
       long nextChange,

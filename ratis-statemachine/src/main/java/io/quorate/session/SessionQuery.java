@@ -23,14 +23,10 @@ public final class SessionQuery {
     }
     return Optional.of(
         new SessionInfo(
-            sessionId,
             session.header.client(),
             session.header.owner(),
-            session.header.openedMs(),
-            session.header.expiresMs() - timeMs,
             session.acknowledged,
-            session.results(),
-            session.bytes));
+            session.results()));
   }
 
   /**

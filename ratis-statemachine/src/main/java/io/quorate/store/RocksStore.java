@@ -925,11 +925,6 @@ public final class RocksStore implements StateReader, AutoCloseable {
     }
   }
 
-  /** Returns the value of an integer RocksDB property, summed over all column families. */
-  public long property(String name) {
-    return use("reading a property", database -> database.getAggregatedLongProperty(name));
-  }
-
   /** Returns the estimated number of records in a column family. */
   public long estimateRecords(ColumnFamily columnFamily) {
     return use(
