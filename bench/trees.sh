@@ -51,24 +51,40 @@ run() {
   return "$code"
 }
 
-# Builds a module of a tree, or with an older tree, whatever its launcher builds. Deletes the AOT caches, so that neither side of a
-# comparison starts faster because of how it was built.
-build_tree() { # TREE MODULE
-  if [ -x "$1/deploy/build/quick" ]; then run "$1/deploy/build/quick" "$2" >&2; else run env -u SKIP_QUORATE_BUILD "$1/quorate" version >/dev/null; fi &&
-    rm -f "$1"/cli/target/*.{aot,jsa}
+# Builds modules of a tree, or with an older tree, whatever its launcher builds, and records its classes. Scripts must not run Maven in
+# any other way, because a JVM silently ignores a class archive once a jar has been rewritten.
+build_tree() { # TREE MODULE|MAVEN_OPTION...
+  if [ -x "$1/deploy/build/quick" ]; then run "$1/deploy/build/quick" "${@:2}" >&2; else run env -u SKIP_QUORATE_BUILD "$1/quorate" version >/dev/null; fi
+  local code=$?
+  # Only some builds record these, which would favor one side of a comparison.
+  rm -f "$1"/cli/target/{commands,quorate}.aot
+  # If only an adapter has failed to build, the other stores are still measured.
+  [[ $code != 0 && $* != *--fail-at-end* ]] || record_classes "$1"
+  return "$code"
 }
 build_head() {
   build_tree "$root" bench || die "failed to build this tree; see the output above"
 }
 
+# Succeeds if both the launcher and the JVM accept a tree's class archive.
+has_class_archive() { # TREE
+  env -C "$1/cli/target" sha256sum -c server.jsa.sha256 &&
+    "$LAB_JAVA" "@$1/cli/server.options" -Xmx512m -Xshare:on -XX:SharedArchiveFile="$1/cli/target/server.jsa" -jar "$1/cli/target/quorate.jar" version
+}
+
 # Records a built tree's classes as its release build does, so that its nodes start as they would from a package.
 record_classes() { # TREE
+  grep -qE 'server\.(jsa|aot)' "$1/quorate" || return 0 # the oldest packages have no class cache
+  ! has_class_archive "$1" >/dev/null 2>&1 || return 0
+  echo "$script: recording the classes of $1 ..." >&2
+  rm -f "$1"/cli/target/server.{jsa,aot}
   local jar=$1/cli/target/quorate.jar log=$work/data/classes.log
   local record=("$1/deploy/build/record-classes" "$LAB_JAVA" "$jar" ../server.options)
   # Older trees use an AOT cache.
   [ -x "${record[0]}" ] || record=("$LAB_JAVA" @../server.options -Xmx512m -XX:TieredStopAtLevel=1 -XX:-AOT{RecordTraining,ClassLinking,AdapterCaching}
     -XX:AOTCacheOutput=server.aot -cp "$jar" io.quorate.harness.local.AotTrainingRun server.aot)
   run env -C "$1/cli/target" "${record[@]}" >"$log" 2>&1 || die "failed to record the classes of $1; see $log"
+  [ -e "$1/cli/target/server.aot" ] || has_class_archive "$1" >>"$log" 2>&1 || die "the class archive of $1 is unusable; see $log"
   rm "$log"
 }
 
@@ -80,12 +96,13 @@ describe_head() {
 }
 
 # Sets $commit to the short hash of a commit, and $commit_tree to a built copy of it, which is kept for later runs. A directory that
-# contains a built source tree is used as it is.
+# contains a built source tree is not rebuilt.
 build_commit() { # COMMIT | DIRECTORY
   if commit_tree=$(cd "$caller" && realpath -qe -- "$1") && [ -x "$commit_tree/quorate" ]; then
     [ -e "$commit_tree/cli/target/quorate.jar" ] || die "$commit_tree has not been built; run its ./quorate once"
     commit=tree-${commit_tree##*/}
     [ ! -e "$commit_tree/.git" ] || commit=$(git -C "$commit_tree" rev-parse --short HEAD) || exit 3
+    record_classes "$commit_tree"
   else
     git rev-parse --git-dir >/dev/null || exit 3
     commit=$(git rev-parse --short --verify --quiet "$1^{commit}") || {
