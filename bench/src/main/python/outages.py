@@ -23,6 +23,7 @@ CALL_TIMEOUT_S = 1
 RETRY_DELAY_S = 0.02
 START_TIMEOUT_S = 120
 CATCH_UP_TIMEOUT_S = 300
+ETCD_WARM_UP_S = 60
 CONNECTIONS = 128
 VALUE = "v" * 256
 
@@ -34,6 +35,7 @@ class Cluster:
         self.name = name
         self.options = options
         self.directory = options.directory / "cluster"
+        self.warm_up_s = options.warm_up
         self.processes = {}
         self.idle = [[] for _ in NODES]
 
@@ -146,6 +148,7 @@ class Etcd(Cluster):
     def __init__(self, name, flags, options):
         super().__init__(name, options)
         self.flags = flags
+        self.warm_up_s = min(options.warm_up, ETCD_WARM_UP_S)
 
     def command(self, node):
         def url(n, offset):
@@ -284,7 +287,7 @@ async def measure(cluster):
         result = {"first_write_s": round(monotonic() - began, 1)}
         async with asyncio.TaskGroup() as tasks:
             running = tasks.create_task(load.run())
-            await asyncio.sleep(cluster.options.warm_up)
+            await asyncio.sleep(cluster.warm_up_s)
             result["warm_up_late_puts"] = load.late(began)
             result |= await kill_leaders(cluster, load)
             result |= await restart_all(cluster, load)

@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * Decides when a warm-up ends, from the rate in each of its intervals. It lasts for a minimum time,
  * because the rate of a JVM pauses between rises, and then until the rate has stopped rising, but
- * for at most twice the minimum. Not thread-safe.
+ * the extension is limited to the minimum time and to 90 s. Not thread-safe.
  */
 public final class WarmUp {
   public static final int DEFAULT_SECONDS = 90;
@@ -15,6 +15,8 @@ public final class WarmUp {
 
   /** The factor by which the last third of the intervals must exceed the previous one to rise. */
   private static final double MIN_RISE = 1.03;
+
+  private static final int MAX_EXTRA_INTERVALS = 9;
 
   private final int minIntervals;
   private final List<Double> rates = new ArrayList<>();
@@ -29,7 +31,8 @@ public final class WarmUp {
   }
 
   public boolean isDone() {
-    return rates.size() >= (isRising() ? 2 * minIntervals : minIntervals);
+    return rates.size()
+        >= minIntervals + (isRising() ? Math.min(minIntervals, MAX_EXTRA_INTERVALS) : 0);
   }
 
   public boolean isRising() {

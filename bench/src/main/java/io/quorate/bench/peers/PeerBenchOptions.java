@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param modes the replication modes to benchmark, in order
  * @param warmUp the minimum warm-up time in seconds, for each row and key count
+ * @param firstWarmUp the same for the first row on a Quorate cluster, if it is longer
  * @param keyCounts the numbers of keys, in ascending order
  * @param failovers how often each leader is killed at each key count
  * @param firstSeconds how long {@code put-256} runs as soon as a new cluster is writable
@@ -28,6 +29,7 @@ record PeerBenchOptions(
     int rounds,
     int seconds,
     int warmUp,
+    int firstWarmUp,
     List<Integer> keyCounts,
     List<KeyDistribution> distributions,
     int failovers,
@@ -53,6 +55,7 @@ record PeerBenchOptions(
     var rounds = 5;
     var seconds = 10;
     var warmUp = WarmUp.DEFAULT_SECONDS;
+    var firstWarmUp = 0;
     var keyCounts = List.of(KeySet.DEFAULT.count());
     var distributions = List.of(KeySet.DEFAULT.distribution());
     var failovers = 0;
@@ -70,6 +73,7 @@ record PeerBenchOptions(
         case "--rounds" -> rounds = BenchArguments.rounds(value);
         case "--seconds" -> seconds = BenchArguments.seconds(value);
         case "--warm-up" -> warmUp = BenchArguments.warmUp(value);
+        case "--first-warm-up" -> firstWarmUp = BenchArguments.number(name, value, 0, 3_600);
         case "--keys" -> keyCounts = BenchArguments.keyCounts(value);
         case "--distribution" ->
             distributions =
@@ -104,6 +108,7 @@ record PeerBenchOptions(
         rounds,
         seconds,
         warmUp,
+        firstWarmUp,
         keyCounts,
         distributions,
         failovers,

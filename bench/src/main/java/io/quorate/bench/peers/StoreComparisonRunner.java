@@ -216,13 +216,15 @@ final class StoreComparisonRunner implements AutoCloseable {
     try (var quorateDriver = quorate.loadDriver(row, keys);
         var peerDriver = peer.loadDriver(row, keys)) {
       var sides = List.of(new Side(quorate, quorateDriver), new Side(peer, peerDriver));
+      // The first row also compiles the code that all rows share.
+      var seconds = Math.max(options.warmUp(), warmedUp.isEmpty() ? options.firstWarmUp() : 0);
       if (keys.count() > SMALL_KEY_COUNT) {
         // A store that waited for the other's whole warm-up could lose its pages in the page cache.
-        warmUp(row, keys, sides, options.warmUp());
+        warmUp(row, keys, sides, seconds);
       } else {
         for (var side : sides) {
           var limit = side.store().isJitCompiled() ? Integer.MAX_VALUE : CLIENT_WARM_UP_SECONDS;
-          warmUp(row, keys, List.of(side), Math.min(options.warmUp(), limit));
+          warmUp(row, keys, List.of(side), Math.min(seconds, limit));
         }
       }
       for (var number = 1; number <= options.rounds(); number++) {

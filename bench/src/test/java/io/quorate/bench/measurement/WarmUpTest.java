@@ -24,6 +24,11 @@ class WarmUpTest {
     assertEquals(18, intervals(90, interval -> 100 * interval));
   }
 
+  @Test
+  void isExtendedByAtMostNinetySeconds() {
+    assertEquals(39, intervals(300, interval -> 100 * interval));
+  }
+
   private static int intervals(int minSeconds, IntToDoubleFunction rate) {
     var warmUp = new WarmUp(minSeconds);
     var count = 0;
