@@ -312,6 +312,7 @@ def main():
     parser = argparse.ArgumentParser(prog="bench/outages", usage="see bench/outages --help")
     parser.add_argument("--directory", type=Path, required=True)
     parser.add_argument("--port", type=positive, required=True)
+    parser.add_argument("--header", type=json.loads, required=True)
     parser.add_argument("--quorate", nargs=2, action="append", default=[])
     parser.add_argument("--etcd", action="store_true")
     for name, default in {"runs": 3, "kills": 5, "rate": 300, "warm-up": 60}.items():
@@ -321,6 +322,8 @@ def main():
     options = parser.parse_args()
     clusters = [Quorate(name, launcher, options) for name, launcher in options.quorate]
     if options.etcd:
+        version = subprocess.check_output(["etcd", "--version"], text=True).split()[2]
+        options.header["versions"] = {"etcd": version}
         tuned = ["--election-timeout=150", "--heartbeat-interval=30"]
         clusters += [Etcd("etcd", [], options), Etcd("etcd, tuned", tuned, options)]
     runs = [[] for _ in clusters]
@@ -342,7 +345,7 @@ def main():
         print(f"{figure:28}" + "".join(f"{median:24g}" for median in medians))
     if options.json:
         stores = [{"store": c.name, "runs": r} for c, r in zip(clusters, runs, strict=True)]
-        json.dump(stores, options.json)
+        print(json.dumps(options.header | {"results": stores}, separators=(",", ":")), file=options.json)
 
 
 if __name__ == "__main__":

@@ -1,17 +1,22 @@
 package io.quorate.bench.isolation;
 
 import io.quorate.bench.measurement.BenchArguments;
+import io.quorate.bench.measurement.MachineInfo;
 import io.quorate.bench.measurement.ProductionCluster;
 import io.quorate.bench.measurement.ProgressLog;
+import io.quorate.bench.measurement.ResultFile;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.fault.VirtualNetwork;
 import io.quorate.client.QuorateClient;
 import io.quorate.harness.fault.NoisyNeighbor;
 import io.quorate.harness.fault.NoisyNeighbor.Load;
 import io.quorate.harness.fault.QuietNeighbor;
+import io.quorate.json.Json;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Measures each {@link Load} next to a {@link QuietNeighbor}, and each read load alone. */
 public final class IsolationBench {
@@ -21,23 +26,27 @@ public final class IsolationBench {
   private static final List<Load> READS =
       List.of(Load.UNINDEXED_QUERIES, Load.EXACT_SEARCHES, Load.FULL_SCANS);
 
-  private record Options(Duration time, Duration warmUp, int records) {
+  private record Options(Duration time, Duration warmUp, int records, @Nullable Path json) {
     static Options parse(List<String> arguments) {
       var seconds = 60;
       var warmUp = 150;
       var records = 200_000;
+      Path json = null;
       for (var i = 0; i < arguments.size(); i += 2) {
         var value = i + 1 < arguments.size() ? arguments.get(i + 1) : "";
         switch (arguments.get(i)) {
           case "--seconds" -> seconds = BenchArguments.seconds(value);
           case "--warm-up" -> warmUp = BenchArguments.warmUp(value);
           case "--records" -> records = BenchArguments.number("--records", value, 1, 10_000_000);
+          case "--json" -> json = BenchArguments.json(value);
           default -> throw new IllegalArgumentException("unknown option: " + arguments.get(i));
         }
       }
-      return new Options(Duration.ofSeconds(seconds), Duration.ofSeconds(warmUp), records);
+      return new Options(Duration.ofSeconds(seconds), Duration.ofSeconds(warmUp), records, json);
     }
   }
+
+  private final List<Json.Fields> rows = new ArrayList<>();
 
   private IsolationBench() {}
 
@@ -49,7 +58,15 @@ public final class IsolationBench {
     var code = 3;
     try (var network = VirtualNetwork.create();
         var cluster = ProductionCluster.in(directory.resolve("quorate")).site(network).start()) {
-      code = run(cluster, network, options) ? 0 : 1;
+      var header =
+          ResultFile.header("bench/isolation " + String.join(" ", rest), MachineInfo.of(directory));
+      var bench = new IsolationBench();
+      var passed = bench.run(cluster, network, options);
+      var json = options.json();
+      if (json != null) {
+        ResultFile.write(json, header.add("passed", passed).add("results", bench.rows));
+      }
+      code = passed ? 0 : 1;
     } catch (Exception | AssertionError e) {
       ProgressLog.line("the benchmark failed: %s; the logs are in %s", e, directory);
       code = 3;
@@ -58,7 +75,7 @@ public final class IsolationBench {
   }
 
   /** Returns whether the quiet client had no error, and there was no election. */
-  private static boolean run(Cluster cluster, VirtualNetwork network, Options options)
+  private boolean run(Cluster cluster, VirtualNetwork network, Options options)
       throws InterruptedException {
     try (var client = cluster.clientBuilder().timeout(Duration.ofSeconds(5)).build()) {
       var noisy = new NoisyNeighbor(cluster.client(), "noisy");
@@ -74,7 +91,7 @@ public final class IsolationBench {
       for (var load : READS) {
         for (var callers : List.of(1, READERS)) {
           System.out.printf("%s alone%n", load);
-          measure(noisy, load, callers, options.time.dividedBy(4));
+          rows.add(measure(noisy, load, callers, options.time.dividedBy(4)));
         }
       }
       cluster.followers().forEach(node -> network.limitInbound(node, LINK_KILOBITS));
@@ -82,31 +99,35 @@ public final class IsolationBench {
     }
   }
 
-  private static boolean measureBoth(
+  private boolean measureBoth(
       QuorateClient client, NoisyNeighbor noisy, Load load, int callers, Duration time)
       throws InterruptedException {
     System.out.printf("%s next to the quiet client%n", load);
     var quiet = new QuietNeighbor(client, load + "/");
     var term = client.topology().term();
-    measure(noisy, load, callers, time);
+    var row = measure(noisy, load, callers, time);
     var result = quiet.stop();
     var elections = client.topology().term() - term;
-    result
-        .micros()
-        .forEach(
-            (kind, micros) ->
-                System.out.printf(
-                    "  %-8s %5d calls, p50 %8.1f ms, p99 %8.1f ms%n",
-                    kind,
-                    micros.getTotalCount(),
-                    micros.getValueAtPercentile(50) / 1e3,
-                    micros.getValueAtPercentile(99) / 1e3));
+    var latencies = Json.fields();
+    for (var kind : result.micros().entrySet()) {
+      var calls = kind.getValue().getTotalCount();
+      var p50 = kind.getValue().getValueAtPercentile(50) / 1e3;
+      var p99 = kind.getValue().getValueAtPercentile(99) / 1e3;
+      System.out.printf(
+          "  %-8s %5d calls, p50 %8.1f ms, p99 %8.1f ms%n", kind.getKey(), calls, p50, p99);
+      latencies.add(
+          kind.getKey(), Json.fields().add("calls", calls).add("p50_ms", p50).add("p99_ms", p99));
+    }
+    rows.add(
+        row.add("quiet_client", latencies)
+            .add("quiet_errors", result.errors().size())
+            .add("elections", elections));
     System.out.printf("  %d elections, %d errors%n", elections, result.errors().size());
     result.errors().stream().limit(3).forEach(error -> System.out.println("    " + error));
     return elections == 0 && result.errors().isEmpty();
   }
 
-  private static void measure(NoisyNeighbor noisy, Load load, int callers, Duration time)
+  private static Json.Fields measure(NoisyNeighbor noisy, Load load, int callers, Duration time)
       throws InterruptedException {
     var completed = noisy.completed();
     var failed = noisy.failed();
@@ -114,10 +135,13 @@ public final class IsolationBench {
     noisy.start(load, callers, Long.MAX_VALUE);
     Thread.sleep(time);
     noisy.stop();
-    System.out.printf(
-        "  %d callers: %.2f requests/s, %d failed%n",
-        callers,
-        (noisy.completed() - completed) * 1e9 / (System.nanoTime() - start),
-        noisy.failed() - failed);
+    var rate = (noisy.completed() - completed) * 1e9 / (System.nanoTime() - start);
+    var failures = noisy.failed() - failed;
+    System.out.printf("  %d callers: %.2f requests/s, %d failed%n", callers, rate, failures);
+    return Json.fields()
+        .add("load", load.name())
+        .add("callers", callers)
+        .add("requests_per_second", rate)
+        .add("failed", failures);
   }
 }

@@ -13,6 +13,13 @@ import java.time.temporal.ChronoUnit;
 public final class ResultFile {
   private ResultFile() {}
 
+  /**
+   * Prints the header for a benchmark in another language, given its command and data directory.
+   */
+  public static void main(String[] arguments) throws IOException {
+    System.out.println(Json.text(header(arguments[0], MachineInfo.of(Path.of(arguments[1])))));
+  }
+
   /** Returns the fields that identify a run that begins now. The script supplies the commit. */
   public static Json.Fields header(String command, MachineInfo machine) {
     return Json.fields()

@@ -46,6 +46,7 @@ public final class QueryBench {
 
   private final Path directory = Path.of(QuorateCli.property("directory"));
   private final Random random = new Random(1);
+  private final Json.Fields versions = Json.fields();
   private int documents = 1_000_000;
   private int rounds = 5;
   private int warmUpSeconds = WarmUp.DEFAULT_SECONDS;
@@ -84,13 +85,18 @@ public final class QueryBench {
     stores.put("postgresql", postgresql(servers));
     var commit = QuorateCli.property("commit");
     if (!commit.isEmpty()) stores.put(commit, quorate("commit"));
+    var warmUps = new ArrayList<Json.Fields>();
     for (var store : stores.entrySet()) {
-      var warmUp = new WarmUp(store.getKey().equals("postgresql") ? 20 : warmUpSeconds);
+      var warmUp =
+          new WarmUp(
+              store.getKey().equals("postgresql") ? Math.min(20, warmUpSeconds) : warmUpSeconds);
       while (!warmUp.isDone()) {
         warmUp.add(1e6 / micros(store.getValue(), WarmUp.INTERVAL_SECONDS, Query.values()));
       }
       ProgressLog.line("%s: warm-up, queries per second: %s", store.getKey(), warmUp);
+      warmUps.add(Json.fields().add("store", store.getKey()).addAll(warmUp.json()));
     }
+    results.add("versions", versions).add("warm_ups", warmUps);
     var rows = new ArrayList<Json.Fields>();
     for (var query : Query.values()) {
       var samples = new LinkedHashMap<String, List<Double>>();
@@ -169,6 +175,7 @@ public final class QueryBench {
     servers.await(
         "PostgreSQL accepts connections", () -> connections.add(DriverManager.getConnection(url)));
     var connection = connections.getFirst();
+    versions.add("postgresql", connection.getMetaData().getDatabaseProductVersion());
     try (var statement = connection.createStatement()) {
       statement.execute(
           """
