@@ -219,16 +219,17 @@ def vector_search(document):
 
 
 def soak(document):
-    """Draws each series by minute, with the kills and, after a complete run, the two medians that the test compares."""
-    series, columns = document["series"], 4
+    """Draws each series by minute, with the faults and, after a complete run, the two medians that the test compares."""
+    series = {title: values for title, values in document["series"].items() if not title.startswith("p99")}
+    columns = 4
     medians = {each["series"]: each for each in document.get("medians", [])}
     rows = -(-len(series) // columns)
     plot, panels = figure("Does anything keep growing on the node that is never killed?", 0.8 + 1.3 * rows, rows, columns)
     for panel, (title, values) in zip(panels, series.items()):
         minutes, quarter = len(values), len(values) // 4
         panel.plot(range(1, minutes + 1), values, color=QUORATE, linewidth=1, label="Value in each minute")
-        kills = document["kills_after_minutes"]
-        panel.vlines(kills, 0, 1, transform=panel.get_xaxis_transform(), color=TEXT, linewidth=0.4, label="Kill of another node")
+        faults = document["faults_at_minutes"]
+        panel.vlines(faults, 0, 1, transform=panel.get_xaxis_transform(), color=TEXT, linewidth=0.4, label="Kill or membership change")
         if title in medians:
             levels = [medians[title]["baseline"], medians[title]["last"]]
             starts, ends = [quarter, minutes - quarter], [2 * quarter, minutes]
@@ -236,16 +237,18 @@ def soak(document):
         panel.set_title(title, loc="left", fontsize=7)
         panel.tick_params(labelsize=7)
         panel.set_xlim(0, minutes)
-        if title.startswith("p99"):
+        if title.startswith("median"):
+            percentiles = document["series"][title.replace("median", "p99")]
+            panel.plot(range(1, minutes + 1), percentiles, color=QUORATE, linewidth=0.5, alpha=0.5, label="99th percentile")
             panel.set_yscale("log")
-            panel.set_ylim(3, 10_000)
+            panel.set_ylim(0.5, 10_000)
             panel.yaxis.set_major_formatter(FuncFormatter(number))
             panel.yaxis.set_minor_locator(NullLocator())
         else:
             panel.set_ylim(0, 1.2 * max(values))
     for unused in panels[len(series) :]:
         unused.set_visible(False)
-    legend(plot, panels[0])
+    legend(plot, panels[len(series) - 1])
     return plot
 
 

@@ -83,7 +83,8 @@ public record CpuTimes(long servers, long client, long idleStore, long machine) 
     return fields.stream().mapToLong(field -> Long.parseLong(columns[field])).sum();
   }
 
-  private static long machineNanos() {
+  /** Returns the cumulative CPU time of the whole machine. */
+  public static long machineNanos() {
     try {
       // The first line is "cpu USER NICE SYSTEM IDLE IOWAIT IRQ SOFTIRQ …". Sum all but IDLE and
       // IOWAIT.

@@ -16,8 +16,8 @@ import java.util.stream.IntStream;
 /** Overwrites and reads random keys of a set that is larger than the node's caches. */
 final class OverwriteWorkload implements SoakWorkload {
   private static final int KEYS = 100_000;
-  private static final int PUTS = 5;
-  private static final int GETS = 15;
+  private static final int PUTS = 100;
+  private static final int GETS = 300;
 
   private final Kv kv;
   private final Latencies latencies;

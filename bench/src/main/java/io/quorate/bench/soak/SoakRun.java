@@ -1,10 +1,12 @@
 package io.quorate.bench.soak;
 
 import io.quorate.bench.measurement.BenchArguments;
+import io.quorate.bench.measurement.CpuTimes;
 import io.quorate.bench.measurement.MachineInfo;
 import io.quorate.bench.measurement.ProductionCluster;
 import io.quorate.bench.measurement.ProgressLog;
 import io.quorate.bench.measurement.ResultFile;
+import io.quorate.bench.measurement.WarmUp;
 import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
@@ -12,9 +14,12 @@ import io.quorate.chaos.cluster.NodePlacement;
 import io.quorate.client.CursorExpiredException;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ReadPreference;
+import io.quorate.client.TlsOptions;
+import io.quorate.harness.local.CertificateDirectory;
 import io.quorate.harness.local.NodeProcess;
 import io.quorate.harness.os.PortAllocator;
 import io.quorate.json.Json;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,9 +29,12 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +52,7 @@ public final class SoakRun {
   private static final Map<String, String> SETTINGS =
       new TreeMap<>(
           Map.ofEntries(
+              Map.entry("etcd.enabled", "true"),
               Map.entry("memory.budget", "1GiB"),
               Map.entry("raft.log_retention_bytes", "32MiB"),
               Map.entry("mirror.log_retention_bytes", "16MiB"),
@@ -56,7 +65,14 @@ public final class SoakRun {
               Map.entry("backup.interval", "4m"),
               Map.entry("backup.retention", "2")));
 
-  private static final List<String> VICTIMS = List.of("n2", "n3", "m1");
+  /** The shares of the sustained rate that the test requests, and that each quarter must reach. */
+  private static final double REQUESTED_SHARE = 0.35;
+
+  private static final double MIN_SHARE = 0.25;
+
+  /** The user that sends heavy queries, which the nodes treat as a separate client. */
+  private static final String ANALYST = "analyst";
+
   private static final int SAMPLES_PER_MINUTE = 12;
 
   private record Options(String command, int minutes, int seed, @Nullable Path json) {
@@ -76,11 +92,6 @@ public final class SoakRun {
       }
       return new Options("bench/soak " + String.join(" ", arguments), minutes, seed, json);
     }
-
-    /** Returns the minutes between kills: ten, or fewer in a short run. */
-    int killInterval() {
-      return Math.clamp(minutes / 6, 2, 10);
-    }
   }
 
   private final Options options;
@@ -92,13 +103,16 @@ public final class SoakRun {
   private final Latencies latencies = new Latencies();
   private final Timeline timeline = new Timeline();
   private final Map<String, Long> operations = new TreeMap<>();
-  private volatile boolean stopped;
+  private final Checks checks = new Checks();
+  private final List<Future<?>> tasks = new ArrayList<>();
+  private final Faults faults;
 
   private SoakRun(Options options, Cluster cluster, Path repository) {
     this.options = options;
     this.cluster = cluster;
     this.measured = cluster.node("n1");
     this.repository = repository;
+    this.faults = new Faults(cluster, measured, checks);
     this.random = new SplittableRandom(options.seed());
   }
 
@@ -132,27 +146,39 @@ public final class SoakRun {
 
   private void run() throws Exception {
     cluster.start("m1");
-    lead(measured);
+    faults.lead(measured);
     document
         .addAll(ResultFile.header(options.command(), MachineInfo.of(repository)))
+        .add("faults_at_minutes", faultMinutes())
         .add("settings", SETTINGS)
         .add("operations", operations);
     var members = cluster.clientBuilder().readPreference(ReadPreference.PRIMARY);
     var mirror = cluster.security().clientBuilder().endpoints(cluster.node("m1").address());
     try (var client = members.timeout(CALL_TIMEOUT).build();
-        var mirrorClient = mirror.timeout(CALL_TIMEOUT).build()) {
-      var workloads = workloads(client, mirrorClient);
+        var mirrorClient = mirror.timeout(CALL_TIMEOUT).build();
+        var analyst = members.tls(createAnalyst()).build()) {
+      var workloads = new ArrayList<>(workloads(client, mirrorClient));
+      workloads.addAll(HeavyQueryWorkload.create(analyst, latencies));
       workloads.forEach(SoakWorkload::load);
       run(workloads);
       workloads.forEach(SoakWorkload::verify);
     }
     new CliRunner(cluster.directory()).run("backup", "verify", repository.toString()).expect(0);
     ProgressLog.line("No acknowledged write was lost, and the latest backup is intact.");
-    requireNoGrowth();
+    report();
+  }
+
+  private TlsOptions createAnalyst() throws IOException {
+    var certificates = cluster.security().certificates();
+    certificates.write(ANALYST, cluster.security().issueClient(ANALYST));
+    cluster.client().admin().auth().createUser(ANALYST, List.of("admin"));
+    return certificates.clientOptions(ANALYST);
   }
 
   private List<SoakWorkload> workloads(QuorateClient client, QuorateClient mirror) {
+    var admin = cluster.security().certificates().read(CertificateDirectory.ADMIN);
     return List.of(
+        new EtcdWorkload(cluster.connect(measured, admin), latencies),
         new OverwriteWorkload(client.kv(), latencies, random.split()),
         new DocumentWorkload(client.collection("articles"), latencies, random.split()),
         new CollectionWorkload(client, 10, latencies, random.split()),
@@ -166,73 +192,125 @@ public final class SoakRun {
   }
 
   private void run(List<SoakWorkload> workloads) throws Exception {
-    var tasks = new ArrayList<Future<?>>();
+    var pacer = new Pacer(workloads.size());
     try (var threads = Executors.newCachedThreadPool()) {
       try {
         for (var workload : workloads) {
+          var number = tasks.size();
           var intervals = random.split();
-          tasks.add(threads.submit(() -> repeat(workload, intervals)));
+          tasks.add(threads.submit(() -> repeat(workload, number, pacer, intervals)));
         }
-        var sampler = new ResourceSampler(measured, repository);
-        var began = System.nanoTime();
-        var kills = 0;
-        Future<?> kill = CompletableFuture.completedFuture(null);
-        for (var sample = 1; sample <= options.minutes() * SAMPLES_PER_MINUTE; sample++) {
-          sleepUntil(began + TimeUnit.MINUTES.toNanos(sample) / SAMPLES_PER_MINUTE);
-          for (var task : tasks) if (task.isDone()) task.get();
-          sampler.sample();
-          // On a busy machine, the leader can change without a kill.
-          if (kill.isDone()) lead(measured);
-          if (sample % SAMPLES_PER_MINUTE != 0) continue;
-          var minute = sample / SAMPLES_PER_MINUTE;
-          record(minute, sampler.takeInterval());
-          if (minute == options.minutes() / 4) requireLimitsReached();
-          if (minute % options.killInterval() == 0 && minute < options.minutes()) {
-            var victim = cluster.node(VICTIMS.get(kills++ % VICTIMS.size()));
-            timeline.addKill();
-            kill = threads.submit(() -> killAndRestart(victim));
-            tasks.add(kill);
-          }
-        }
+        var warmUpSeconds = Math.min(300, 5 * options.minutes());
+        var before = measureSustainedSpeed(pacer, warmUpSeconds, "sustained_before");
+        pacer.setSpeed(REQUESTED_SHARE * before);
+        var _ = latencies.takeInterval();
+        var achieved = monitor(pacer, threads);
+        // The JVMs may have become faster since the first measurement.
+        var after = measureSustainedSpeed(pacer, warmUpSeconds / 5, "sustained_after");
+        document.add("achieved_speed", achieved);
+        checks.atLeast(
+            "share of the sustained rate", achieved / Math.max(before, after), MIN_SHARE);
       } finally {
-        stopped = true;
+        pacer.stop();
       }
     }
     for (var task : tasks) task.get();
   }
 
+  /** Runs the mix without a limit until its speed stops rising, and returns that speed. */
+  private double measureSustainedSpeed(Pacer pacer, int minSeconds, String field) throws Exception {
+    pacer.setSpeed(Pacer.UNLIMITED);
+    var warmUp = new WarmUp(minSeconds);
+    var busyCores = 0.0;
+    while (!warmUp.isDone()) {
+      faults.lead(measured);
+      var position = pacer.slowestNanos();
+      var cpu = CpuTimes.machineNanos();
+      var began = System.nanoTime();
+      runUntil(began + TimeUnit.SECONDS.toNanos(WarmUp.INTERVAL_SECONDS));
+      var elapsed = (double) (System.nanoTime() - began);
+      var speed = (pacer.slowestNanos() - position) / elapsed;
+      busyCores = (CpuTimes.machineNanos() - cpu) / elapsed;
+      ProgressLog.line(
+          "without a limit, the speed is %.2f, and %.2f cores are busy", speed, busyCores);
+      warmUp.add(speed);
+    }
+    document.add(
+        field,
+        Json.fields()
+            .add("speed", warmUp.finalRate())
+            .add("still_rising", warmUp.isRising())
+            .add("busy_cores", busyCores));
+    return warmUp.finalRate();
+  }
+
+  /** Samples the cluster and injects the faults. Returns the speed of the slowest quarter. */
+  private double monitor(Pacer pacer, ExecutorService threads) throws Exception {
+    var sampler = new ResourceSampler(measured, repository);
+    var samples = options.minutes() * SAMPLES_PER_MINUTE;
+    var faultMinutes = faultMinutes();
+    var began = System.nanoTime();
+    var quarterBegan = began;
+    var quarterPosition = 0L;
+    var slowest = Double.MAX_VALUE;
+    var injected = 0;
+    Future<?> fault = CompletableFuture.completedFuture(null);
+    for (var sample = 1; sample <= samples; sample++) {
+      runUntil(began + TimeUnit.MINUTES.toNanos(sample) / SAMPLES_PER_MINUTE);
+      sampler.sample();
+      if (sample % SAMPLES_PER_MINUTE == 0)
+        record(sample / SAMPLES_PER_MINUTE, sampler.takeInterval());
+      if (sample % (samples / 4) == 0) {
+        var position = pacer.slowestNanos();
+        var now = System.nanoTime();
+        slowest = Math.min(slowest, (double) (position - quarterPosition) / (now - quarterBegan));
+        quarterPosition = position;
+        quarterBegan = now;
+      }
+      if (sample == samples / 4) requireLimitsReached();
+      if (!fault.isDone()) continue;
+      // On a busy machine, the leader can change without a kill.
+      faults.lead(measured);
+      if (injected < faultMinutes.size()
+          && sample >= faultMinutes.get(injected) * SAMPLES_PER_MINUTE) {
+        var number = injected++;
+        fault = threads.submit(() -> faults.inject(number));
+        tasks.add(fault);
+      }
+    }
+    checks.atLeast("faults", injected, faultMinutes.size());
+    fault.get();
+    return slowest;
+  }
+
+  /** Returns the times of the faults, each of which is early in its share of a quarter. */
+  private List<Double> faultMinutes() {
+    var count = 4 * Faults.PER_QUARTER;
+    return IntStream.range(0, count).mapToObj(i -> (i + 0.2) * options.minutes() / count).toList();
+  }
+
+  /** Waits until a {@link System#nanoTime}, and throws the failure of any workload or fault. */
+  private void runUntil(long nanoTime) throws InterruptedException, ExecutionException {
+    TimeUnit.NANOSECONDS.sleep(nanoTime - System.nanoTime());
+    for (var task : tasks) if (task.isDone()) task.get();
+  }
+
   /**
-   * Performs a workload's steps at its rate, without making up for missed steps. The intervals are
-   * random. With fixed ones, two workloads would collide in every step for minutes, and then not at
-   * all, so that their latencies would depend on their phases.
+   * Performs a workload's steps at random intervals. With fixed ones, two workloads would collide
+   * in every step for minutes, and then not at all, so that their latencies would depend on their
+   * phases.
    */
-  private @Nullable Void repeat(SoakWorkload workload, SplittableRandom intervals)
-      throws Exception {
+  private @Nullable Void repeat(
+      SoakWorkload workload, int number, Pacer pacer, SplittableRandom intervals) throws Exception {
     var period = workload.period().toNanos();
-    while (!stopped) {
+    var check = "longest step of " + workload.getClass().getSimpleName() + ", s";
+    while (pacer.advance(number, period / 2 + intervals.nextLong(period))) {
       var began = System.nanoTime();
       workload.step();
-      sleepUntil(began + period / 2 + intervals.nextLong(period));
+      checks.atMost(
+          check, (System.nanoTime() - began) / 1e9, (double) workload.maxStepTime().toSeconds());
     }
     return null;
-  }
-
-  private void killAndRestart(ClusterNode victim) {
-    if (cluster.nodes().contains(victim)) lead(victim);
-    ProgressLog.line("killing %s", victim);
-    victim.kill();
-    if (cluster.nodes().contains(victim)) cluster.awaitOtherLeader(victim);
-    lead(measured);
-    var began = System.nanoTime();
-    victim.start();
-    cluster.awaitAllServing(CALL_TIMEOUT);
-    cluster.awaitMirrorsServing();
-    ProgressLog.line("%s serves again after %.0f s", victim, (System.nanoTime() - began) / 1e9);
-  }
-
-  private void lead(ClusterNode node) {
-    if (cluster.leader() != node)
-      cluster.client().admin().transferLeadership(node.name(), CALL_TIMEOUT);
   }
 
   private void record(int minute, Map<String, Double> values) {
@@ -246,6 +324,8 @@ public final class SoakRun {
         .forEach(
             (operation, histogram) -> {
               operations.merge(operation, histogram.getTotalCount(), Long::sum);
+              values.put(
+                  "median of " + operation + ", ms", histogram.getValueAtPercentile(50) / 1e3);
               values.put("p99 of " + operation + ", ms", histogram.getValueAtPercentile(99) / 1e3);
             });
     timeline.add(values);
@@ -265,16 +345,12 @@ public final class SoakRun {
     }
   }
 
-  private void requireNoGrowth() {
-    var growth = timeline.growth();
-    System.out.printf("%-32s %10s %14s %7s%n", "Median", "Baseline", "Last quarter", "Ratio");
-    for (var each : growth) {
-      System.out.printf(
-          "%-32s %10.1f %14.1f %7.2f%n", each.series(), each.baseline(), each.last(), each.ratio());
-    }
+  private void report() {
+    timeline.check(checks);
+    checks.print();
     document.add(
         "medians",
-        growth.stream()
+        timeline.growth().stream()
             .map(
                 each ->
                     Json.fields()
@@ -283,19 +359,12 @@ public final class SoakRun {
                         .add("last", each.last()))
             .toList());
     save();
-    var grown =
-        growth.stream().filter(each -> !each.passed()).map(Timeline.Growth::series).toList();
-    if (!grown.isEmpty()) {
-      throw new AssertionError("grew by a factor above " + Timeline.MAX_GROWTH + ": " + grown);
-    }
+    if (!checks.failed().isEmpty()) throw new AssertionError("missed limits: " + checks.failed());
   }
 
   private void save() {
     var file = options.json();
-    if (file != null) ResultFile.write(file, document.addAll(timeline.json()));
-  }
-
-  private static void sleepUntil(long nanoTime) throws InterruptedException {
-    TimeUnit.NANOSECONDS.sleep(nanoTime - System.nanoTime());
+    if (file != null)
+      ResultFile.write(file, document.addAll(timeline.json()).add("checks", checks.json()));
   }
 }

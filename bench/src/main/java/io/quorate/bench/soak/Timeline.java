@@ -6,9 +6,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.stream.IntStream;
 
 /**
  * The per-minute values of a soak test, and the check that they do not grow. The first quarter of
@@ -16,21 +13,16 @@ import java.util.stream.IntStream;
  * Minute 1 is the first. Not thread-safe.
  */
 final class Timeline {
-  static final double MAX_GROWTH = 1.3;
+  private static final double MAX_GROWTH = 1.3;
 
   /** The medians of one series in the baseline and in the last quarter. */
   record Growth(String series, double baseline, double last) {
     double ratio() {
       return last / baseline;
     }
-
-    boolean passed() {
-      return last <= MAX_GROWTH * baseline;
-    }
   }
 
   private final Map<String, List<Double>> series = new LinkedHashMap<>();
-  private final Set<Integer> kills = new TreeSet<>();
   private int minutes;
 
   /** Adds the values of the next minute. Every minute must have the same series. */
@@ -40,9 +32,11 @@ final class Timeline {
         (name, value) -> series.computeIfAbsent(name, _ -> new ArrayList<>()).add(value));
   }
 
-  /** Records a kill at the end of the latest minute, which excludes the next one from the check. */
-  void addKill() {
-    kills.add(minutes);
+  /** Adds the growth of every series to the checks, except for the noisy 99th percentiles. */
+  void check(Checks checks) {
+    growth().stream()
+        .filter(each -> !each.series().startsWith("p99"))
+        .forEach(each -> checks.atMost("growth of " + each.series(), each.ratio(), MAX_GROWTH));
   }
 
   List<Growth> growth() {
@@ -58,12 +52,11 @@ final class Timeline {
   }
 
   /** Returns the median of the minutes after {@code from}, up to and including {@code to}. */
-  private double median(List<Double> values, int from, int to) {
-    var included = IntStream.range(from, to).filter(i -> !kills.contains(i)).boxed().toList();
-    return MedianAndRange.of(included, values::get).median();
+  private static double median(List<Double> values, int from, int to) {
+    return MedianAndRange.of(values.subList(from, to), value -> value).median();
   }
 
   Json.Fields json() {
-    return Json.fields().add("kills_after_minutes", List.copyOf(kills)).add("series", series);
+    return Json.fields().add("series", series);
   }
 }

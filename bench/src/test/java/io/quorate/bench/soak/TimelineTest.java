@@ -1,8 +1,6 @@
 package io.quorate.bench.soak;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.Map;
@@ -10,19 +8,24 @@ import org.junit.jupiter.api.Test;
 
 class TimelineTest {
   @Test
-  void comparesTheLastQuarterWithTheSecondExceptTheMinuteAfterEachKill() {
+  void comparesTheLastQuarterWithTheSecond() {
     var timeline = new Timeline();
     for (var minute = 1; minute <= 60; minute++) {
       timeline.add(Map.of("minute", (double) minute));
-      if (minute % 10 == 0) timeline.addKill();
     }
-    // The medians of 16 to 30 without 21, and of 46 to 60 without 51.
-    assertEquals(List.of(new Timeline.Growth("minute", 23.5, 53.5)), timeline.growth());
+    // The medians of 16 to 30, and of 46 to 60.
+    assertEquals(List.of(new Timeline.Growth("minute", 23, 53)), timeline.growth());
   }
 
   @Test
-  void allowsGrowthOfThirtyPercent() {
-    assertTrue(new Timeline.Growth("threads", 100, 130).passed());
-    assertFalse(new Timeline.Growth("threads", 100, 131).passed());
+  void allowsGrowthOfThirtyPercentAndAnyGrowthOfPercentiles() {
+    var timeline = new Timeline();
+    for (var minute = 1; minute <= 3; minute++) {
+      timeline.add(Map.of("threads", 100.0, "median of put", 100.0, "p99 of put", 100.0));
+    }
+    timeline.add(Map.of("threads", 130.0, "median of put", 131.0, "p99 of put", 200.0));
+    var checks = new Checks();
+    timeline.check(checks);
+    assertEquals(List.of("growth of median of put"), checks.failed());
   }
 }

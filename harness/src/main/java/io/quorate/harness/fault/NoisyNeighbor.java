@@ -89,7 +89,8 @@ public final class NoisyNeighbor {
     }
   }
 
-  private Runnable request(Load load, int caller) {
+  /** Returns a task that sends one request for the caller with the given number. */
+  public Runnable request(Load load, int caller) {
     return switch (load) {
       case UNINDEXED_QUERIES -> () -> collection.query(Filter.eq("n", -1));
       case EXACT_SEARCHES ->

@@ -1,0 +1,45 @@
+package io.quorate.bench.soak;
+
+import io.quorate.client.QuorateClient;
+import io.quorate.harness.fault.NoisyNeighbor;
+import io.quorate.harness.fault.NoisyNeighbor.Load;
+import java.time.Duration;
+import java.util.List;
+
+/** Repeats one kind of request that reads all records of a data set. */
+final class HeavyQueryWorkload implements SoakWorkload {
+  private static final int RECORDS = 50_000;
+
+  private final String operation;
+  private final Runnable request;
+  private final Latencies latencies;
+
+  private HeavyQueryWorkload(String operation, Runnable request, Latencies latencies) {
+    this.operation = operation;
+    this.request = request;
+    this.latencies = latencies;
+  }
+
+  /** Writes the data set, and returns a workload for each kind of request. */
+  static List<SoakWorkload> create(QuorateClient client, Latencies latencies) {
+    var noisy = new NoisyNeighbor(client, "heavy");
+    noisy.createData(RECORDS);
+    return List.of(
+        new HeavyQueryWorkload(
+            "unindexed query", noisy.request(Load.UNINDEXED_QUERIES, 0), latencies),
+        new HeavyQueryWorkload("exact search", noisy.request(Load.EXACT_SEARCHES, 0), latencies),
+        new HeavyQueryWorkload("full scan", noisy.request(Load.FULL_SCANS, 0), latencies));
+  }
+
+  @Override
+  public Duration period() {
+    return Duration.ofSeconds(4);
+  }
+
+  @Override
+  public void step() {
+    var began = System.nanoTime();
+    request.run();
+    latencies.record(operation, began);
+  }
+}
