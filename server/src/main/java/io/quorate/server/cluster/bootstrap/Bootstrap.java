@@ -412,10 +412,7 @@ public final class Bootstrap {
   }
 
   private JoinRequest joinRequest() {
-    return JoinRequest.newBuilder()
-        .setFrom(self())
-        .setAsVoter(profile.intended().equals("voter"))
-        .build();
+    return JoinRequest.newBuilder().setFrom(self()).build();
   }
 
   private Identity self() {

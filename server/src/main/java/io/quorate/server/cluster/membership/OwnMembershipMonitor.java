@@ -151,11 +151,8 @@ public final class OwnMembershipMonitor implements AutoCloseable {
   }
 
   private void requestJoin(String leader) {
-    JoinRequest request =
-        JoinRequest.newBuilder()
-            .setFrom(self.get())
-            .setAsVoter(profile.intended().equals("voter"))
-            .build();
+    JoinRequest request = JoinRequest.newBuilder().setFrom(self.get()).build();
+
     try {
       JoinReply reply = client.join(leader, request, JOIN_TIMEOUT).join();
       if (reply.getRemoved()) {
