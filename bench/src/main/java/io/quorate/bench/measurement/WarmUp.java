@@ -41,7 +41,7 @@ public final class WarmUp {
     return end > 1 && sum(end - third, end) > MIN_RISE * sum(end - 2 * third, end - third);
   }
 
-  /** Returns the mean rate in the last third of the intervals, of which there must be one. */
+  /** Returns the mean rate in the last third of the intervals. Requires at least one. */
   public double finalRate() {
     var third = Math.max(1, rates.size() / 3);
     return sum(rates.size() - third, rates.size()) / third;

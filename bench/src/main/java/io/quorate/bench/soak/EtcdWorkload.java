@@ -45,6 +45,7 @@ final class EtcdWorkload implements SoakWorkload {
   private final Latencies latencies;
   private @Nullable BlockingClientCall<WatchRequest, WatchResponse> watch;
   private KeyValue previous = KeyValue.getDefaultInstance();
+  private long retries;
 
   EtcdWorkload(Channel channel, Latencies latencies) {
     this.channel = channel;
@@ -69,7 +70,10 @@ final class EtcdWorkload implements SoakWorkload {
             .addCompare(Compare.newBuilder().setKey(KEY).setVersion(previous.getVersion()))
             .addSuccess(RequestOp.newBuilder().setRequestPut(put))
             .build();
-    call("etcd transaction", () -> kv.txn(update));
+    var retriesBefore = retries;
+    var succeeded = call("etcd transaction", () -> kv.txn(update)).getSucceeded();
+    // The comparison of a repeated transaction fails if an earlier attempt was applied.
+    if (retries == retriesBefore) requireEqual(true, succeeded, "success of the comparison");
 
     var current = call("etcd get", () -> kv.range(GET)).getKvs(0);
     requireEqual(previous.getVersion() + 1, current.getVersion(), "version in etcd's API");
@@ -109,7 +113,7 @@ final class EtcdWorkload implements SoakWorkload {
   }
 
   /** Repeats a call that a failover interrupted, which etcd's protocol leaves to the caller. */
-  private static <T> T retry(Callable<T> call) throws Exception {
+  private <T> T retry(Callable<T> call) throws Exception {
     var deadline = Deadline.after(SoakRun.CALL_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     while (true) {
       try {
@@ -118,6 +122,7 @@ final class EtcdWorkload implements SoakWorkload {
         if (Status.fromThrowable(e).getCode() != Status.Code.UNAVAILABLE || deadline.isExpired())
           throw e;
         ProgressLog.line("repeating a call of etcd's API after %s", e);
+        retries++;
         Await.pause();
       }
     }

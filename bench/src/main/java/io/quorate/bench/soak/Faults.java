@@ -11,7 +11,7 @@ import java.time.Duration;
  */
 final class Faults {
   static final int PER_QUARTER = 3;
-  static final Duration MAX_STARTUP = Duration.ofSeconds(60);
+  private static final Duration MAX_STARTUP = Duration.ofSeconds(60);
 
   private final Cluster cluster;
   private final ClusterNode measured;
@@ -52,6 +52,7 @@ final class Faults {
 
   private void replace(ClusterNode victim) {
     kill(victim);
+    cluster.checkRaftInvariants();
     victim.wipe();
     start(victim, "replaced voter");
   }

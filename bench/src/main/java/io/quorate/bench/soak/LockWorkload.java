@@ -28,17 +28,19 @@ final class LockWorkload implements SoakWorkload {
   @Override
   public void step() throws ExecutionException, InterruptedException {
     var name = "job-" + increments;
+    var began = System.nanoTime();
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       var other = threads.submit(() -> increment(name));
       increment(name);
       other.get();
     }
+    latencies.record("contended lock", began);
     increments += 2;
   }
 
   private void increment(String name) {
-    try (var _ =
-        latencies.time("lock", () -> client.locks().withTtl(SoakRun.CALL_TIMEOUT).acquire(name))) {
+    var locks = client.locks().withTtl(SoakRun.CALL_TIMEOUT);
+    try (var _ = locks.tryAcquire(name, SoakRun.CALL_TIMEOUT).orElseThrow()) {
       client.kv().put(COUNTER, Long.toString(count() + 1));
     }
   }

@@ -26,12 +26,6 @@ final class MirrorWorkload implements SoakWorkload {
     return Duration.ofMillis(500);
   }
 
-  /** Allows for a restart of the only mirror. */
-  @Override
-  public Duration maxStepTime() {
-    return Faults.MAX_STARTUP;
-  }
-
   @Override
   public void step() {
     var value = Long.toString(++writes);

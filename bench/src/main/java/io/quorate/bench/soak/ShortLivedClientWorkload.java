@@ -38,7 +38,7 @@ final class ShortLivedClientWorkload implements SoakWorkload {
     var value = "client " + ++clients;
     var builder = cluster.security().clientBuilder().endpoints(node.address());
     try (var client = builder.timeout(SoakRun.CALL_TIMEOUT).build()) {
-      var put = latencies.time("new client", () -> client.kv().put(KEY, value));
+      var put = latencies.time("new Java client", () -> client.kv().put(KEY, value));
       requireEqual(clients, put.version(), "version of " + KEY);
     }
 
@@ -49,7 +49,7 @@ final class ShortLivedClientWorkload implements SoakWorkload {
       var request = HttpRequest.newBuilder(uri).timeout(SoakRun.CALL_TIMEOUT).build();
       var began = System.nanoTime();
       var response = http.send(request, HttpResponse.BodyHandlers.ofString());
-      latencies.record("new client", began);
+      latencies.record("new HTTP client", began);
       if (clients > 1) requireEqual(200, response.statusCode(), "status of " + response.body());
     }
   }

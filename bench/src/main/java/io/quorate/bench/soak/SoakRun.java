@@ -48,6 +48,9 @@ public final class SoakRun {
   /** The time limit of each call, which must cover a failover and the restart of the mirror. */
   static final Duration CALL_TIMEOUT = Duration.ofSeconds(90);
 
+  /** The longest time that a step of any workload may take, even during a fault. */
+  private static final Duration MAX_STEP_TIME = Duration.ofSeconds(10);
+
   /** The limits, which are low enough to be reached during the warm-up. */
   private static final Map<String, String> SETTINGS =
       new TreeMap<>(
@@ -69,6 +72,9 @@ public final class SoakRun {
   private static final double REQUESTED_SHARE = 0.35;
 
   private static final double MIN_SHARE = 0.25;
+
+  /** The CPU use that counts as saturation on the smallest machine, which has two cores. */
+  private static final double MIN_BUSY_CORES = 1.6;
 
   /** The user that sends heavy queries, which the nodes treat as a separate client. */
   private static final String ANALYST = "analyst";
@@ -149,6 +155,7 @@ public final class SoakRun {
     faults.lead(measured);
     document
         .addAll(ResultFile.header(options.command(), MachineInfo.of(repository)))
+        .add("passed", false)
         .add("faults_at_minutes", faultMinutes())
         .add("settings", SETTINGS)
         .add("operations", operations);
@@ -165,6 +172,7 @@ public final class SoakRun {
     }
     new CliRunner(cluster.directory()).run("backup", "verify", repository.toString()).expect(0);
     ProgressLog.line("No acknowledged write was lost, and the latest backup is intact.");
+    cluster.check();
     report();
   }
 
@@ -235,6 +243,8 @@ public final class SoakRun {
           "without a limit, the speed is %.2f, and %.2f cores are busy", speed, busyCores);
       warmUp.add(speed);
     }
+    // Otherwise, one throttled workload could lower the load of the whole test.
+    checks.atLeast("busy cores at the sustained rate", busyCores, MIN_BUSY_CORES);
     document.add(
         field,
         Json.fields()
@@ -307,8 +317,7 @@ public final class SoakRun {
     while (pacer.advance(number, period / 2 + intervals.nextLong(period))) {
       var began = System.nanoTime();
       workload.step();
-      checks.atMost(
-          check, (System.nanoTime() - began) / 1e9, (double) workload.maxStepTime().toSeconds());
+      checks.atMost(check, (System.nanoTime() - began) / 1e9, (double) MAX_STEP_TIME.toSeconds());
     }
     return null;
   }
@@ -348,6 +357,7 @@ public final class SoakRun {
   private void report() {
     timeline.check(checks);
     checks.print();
+    document.add("passed", checks.failed().isEmpty());
     document.add(
         "medians",
         timeline.growth().stream()

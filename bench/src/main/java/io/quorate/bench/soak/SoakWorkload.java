@@ -17,11 +17,6 @@ interface SoakWorkload {
   /** Returns the mean time between the starts of two steps, at a {@linkplain Pacer speed} of 1. */
   Duration period();
 
-  /** Returns the longest time that a step may take, even during a fault. */
-  default Duration maxStepTime() {
-    return Duration.ofSeconds(10);
-  }
-
   /** Writes the live data, whose amount the steps keep constant. */
   default void load() {}
 
