@@ -7,7 +7,7 @@ import signal
 import socket
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Coroutine, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -242,3 +242,21 @@ def test_an_interrupted_write_reports_its_outcome(node: Node) -> None:
             client.put("k", "v")
         until(lambda: not node.connections)
     assert_unknown(QuorateError.find(failure.value), node)
+
+
+def test_a_write_is_canceled_if_the_caller_is_interrupted_before_it_waits(
+    node: Node, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def submit(call: Coroutine[None, None, object], loop: asyncio.AbstractEventLoop) -> None:
+        monkeypatch.undo()
+        asyncio.run_coroutine_threadsafe(call, loop)
+        until(lambda: node.keys)
+        raise KeyboardInterrupt
+
+    node.frozen = lambda _: True
+    with Client(node.url, timeout=600) as client:
+        monkeypatch.setattr(asyncio, "run_coroutine_threadsafe", submit)
+        with pytest.raises(KeyboardInterrupt) as failure:
+            client.put("k", "v")
+        assert_unknown(QuorateError.find(failure.value), node)
+        until(lambda: not node.connections)

@@ -64,24 +64,33 @@ class _EventLoopThread:
             raise RuntimeError("a client cannot be used after fork; create one in each process")
         self._check_thread()
         tasks: list[asyncio.Task[Any] | None] = []
+        # This exists before the call is submitted, because an interrupt can arrive in between.
+        future = Future[T]()
 
-        async def call() -> T:
+        async def call() -> None:
             tasks.append(asyncio.current_task())
             try:
-                return await start()
+                future.set_result(await start())
             except asyncio.CancelledError as cancellation:
-                # The future would drop the cause, which has the outcome of a write.
-                raise QuorateError.find(cancellation) or cancellation from None
+                # A canceled future would drop the cause, which has the outcome of a write.
+                if cause := QuorateError.find(cancellation):
+                    future.set_exception(cause)
+                else:
+                    future.cancel()
+            except BaseException as failure:
+                future.set_exception(failure)
 
         async def cancel() -> None:
+            if not tasks:
+                future.cancel()
             for task in filter(None, tasks):
                 task.cancel()
 
-        with self._lock:
-            if self.closed:
-                raise CallCanceledError("the client is closed")
-            future = asyncio.run_coroutine_threadsafe(call(), self._loop)
         try:
+            with self._lock:
+                if self.closed:
+                    raise CancelledError
+                asyncio.run_coroutine_threadsafe(call(), self._loop)
             future.exception()
         except CancelledError:
             raise CallCanceledError("the client is closed") from None
