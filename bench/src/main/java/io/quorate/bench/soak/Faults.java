@@ -11,7 +11,7 @@ import java.time.Duration;
  */
 final class Faults {
   static final int PER_QUARTER = 3;
-  private static final Duration MAX_STARTUP = Duration.ofSeconds(60);
+  static final Duration MAX_STARTUP = Duration.ofSeconds(60);
 
   private final Cluster cluster;
   private final ClusterNode measured;

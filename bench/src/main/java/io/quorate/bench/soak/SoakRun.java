@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * becomes the leader, so that each of those kills causes a failover.
  */
 public final class SoakRun {
-  /** The time limit of each call, which must cover a failover and the restart of the mirror. */
+  /** The timeout of each call. It exceeds the limit on a step, so that a pause is measured. */
   static final Duration CALL_TIMEOUT = Duration.ofSeconds(90);
 
   /** The longest time that a step of any workload may take, even during a fault. */
@@ -196,7 +196,7 @@ public final class SoakRun {
         new ShortLivedClientWorkload(cluster, measured, latencies),
         new WatchWorkload(client.kv(), latencies),
         new LockWorkload(client, latencies),
-        new MirrorWorkload(client.kv(), mirror.kv(), latencies));
+        new MirrorWorkload(client.kv(), mirror.kv(), "m1", latencies, checks));
   }
 
   private void run(List<SoakWorkload> workloads) throws Exception {
