@@ -208,7 +208,7 @@ public final class SoakRun {
           var intervals = random.split();
           tasks.add(threads.submit(() -> repeat(workload, number, pacer, intervals)));
         }
-        var warmUpSeconds = Math.min(300, 5 * options.minutes());
+        var warmUpSeconds = Math.min(600, 10 * options.minutes());
         var before = measureSustainedSpeed(pacer, warmUpSeconds, "sustained_before");
         pacer.setSpeed(REQUESTED_SHARE * before);
         var _ = latencies.takeInterval();
