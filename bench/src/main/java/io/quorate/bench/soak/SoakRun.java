@@ -172,8 +172,11 @@ public final class SoakRun {
     }
     new CliRunner(cluster.directory()).run("backup", "verify", repository.toString()).expect(0);
     ProgressLog.line("No acknowledged write was lost, and the latest backup is intact.");
-    cluster.check();
     report();
+    cluster.check();
+    if (!checks.failed().isEmpty()) throw new AssertionError("missed limits: " + checks.failed());
+    document.add("passed", true);
+    save();
   }
 
   private TlsOptions createAnalyst() throws IOException {
@@ -357,7 +360,6 @@ public final class SoakRun {
   private void report() {
     timeline.check(checks);
     checks.print();
-    document.add("passed", checks.failed().isEmpty());
     document.add(
         "medians",
         timeline.growth().stream()
@@ -369,7 +371,6 @@ public final class SoakRun {
                         .add("last", each.last()))
             .toList());
     save();
-    if (!checks.failed().isEmpty()) throw new AssertionError("missed limits: " + checks.failed());
   }
 
   private void save() {
