@@ -180,6 +180,7 @@ class FixturesIT {
     var files = DataDirectory.groupDirectory(node.data(), group.groupId());
     assertEquals(2, group.epoch());
     assertTrue(files.discardedRevision() >= Long.parseLong(fixtures.value("discarded-revision")));
+    assertTrue(files.archiveRepository().orElseThrow().endsWith("/encrypted-repository"));
     var policy = new AuthPolicyStore(() -> Optional.of(files.authPolicy()), true).current();
     assertEquals(
         List.of("ada", "admin"),

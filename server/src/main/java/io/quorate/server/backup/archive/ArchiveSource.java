@@ -1,17 +1,16 @@
 package io.quorate.server.backup.archive;
 
 import io.quorate.server.raft.RetainedLog;
+import io.quorate.server.storage.datadir.GroupDirectory;
 import io.quorate.server.storage.state.LocalState;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.OptionalLong;
 
 /** The open Raft group whose log the {@link Archiver} reads. Thread-safe. */
 public interface ArchiveSource {
   String groupId();
 
-  /** Returns a directory that belongs to the group and survives restarts. */
-  Path directory();
+  GroupDirectory directory();
 
   LocalState state();
 

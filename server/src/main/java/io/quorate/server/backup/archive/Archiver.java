@@ -18,11 +18,7 @@ import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.BackupSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.shipping.ShippingException;
-import io.quorate.store.DurableFiles;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
@@ -55,9 +51,6 @@ public final class Archiver implements AutoCloseable {
 
   /** How long a node that is stopping waits for its last entries to be archived. */
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(3);
-
-  /** The name of the file that records which repository the group has already archived to. */
-  private static final String USED_REPOSITORY = "archive-repository";
 
   private final NodeConfig config;
   private final String node;
@@ -268,16 +261,13 @@ public final class Archiver implements AutoCloseable {
   }
 
   private boolean isMarkedUsed(ArchiveSource source) throws IOException {
-    Path marker = source.directory().resolve(USED_REPOSITORY);
-    return Files.exists(marker)
-        && Files.readString(marker).equals(config.get(BackupSettings.REPOSITORY));
+    String repository = config.get(BackupSettings.REPOSITORY);
+    return source.directory().archiveRepository().equals(Optional.of(repository));
   }
 
   private void markUsed(ArchiveSource source) throws IOException {
     if (!isMarkedUsed(source)) {
-      DurableFiles.replace(
-          source.directory().resolve(USED_REPOSITORY),
-          config.get(BackupSettings.REPOSITORY).getBytes(StandardCharsets.UTF_8));
+      source.directory().markArchivedTo(config.get(BackupSettings.REPOSITORY));
     }
   }
 

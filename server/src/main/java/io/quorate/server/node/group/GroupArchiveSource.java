@@ -10,9 +10,9 @@ import io.quorate.server.config.BackupSettings;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.RetainedLog;
 import io.quorate.server.request.read.ReadService;
+import io.quorate.server.storage.datadir.GroupDirectory;
 import io.quorate.server.storage.state.LocalState;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -95,8 +95,8 @@ final class GroupArchiveSource implements ArchiveSource {
   }
 
   @Override
-  public Path directory() {
-    return core.directory.root();
+  public GroupDirectory directory() {
+    return core.directory;
   }
 
   @Override

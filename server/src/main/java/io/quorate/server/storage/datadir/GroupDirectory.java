@@ -17,6 +17,7 @@ import java.util.Optional;
  */
 public record GroupDirectory(Path root) {
   private static final String DISCARDED_REVISION = "discarded-revision";
+  private static final String ARCHIVE_REPOSITORY = "archive-repository";
 
   /** Returns the directory of the Raft log and vote. Ratis prescribes its name. */
   public Path log() {
@@ -82,6 +83,17 @@ public record GroupDirectory(Path root) {
           root.resolve(DISCARDED_REVISION),
           Long.toString(revision).getBytes(StandardCharsets.UTF_8));
     }
+  }
+
+  /** Returns the location of the backup repository to which this node has archived the log. */
+  public Optional<String> archiveRepository() throws IOException {
+    Path file = root.resolve(ARCHIVE_REPOSITORY);
+    return Files.exists(file) ? Optional.of(Files.readString(file)) : Optional.empty();
+  }
+
+  public void markArchivedTo(String repository) throws IOException {
+    DurableFiles.replace(
+        root.resolve(ARCHIVE_REPOSITORY), repository.getBytes(StandardCharsets.UTF_8));
   }
 
   /**

@@ -17,6 +17,7 @@ import io.quorate.server.config.BackupSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.RetainedLog;
+import io.quorate.server.storage.datadir.GroupDirectory;
 import io.quorate.server.storage.state.LocalState;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -116,8 +117,8 @@ final class ArchivingNode implements ArchiveSource, AutoCloseable {
   }
 
   @Override
-  public Path directory() {
-    return directory;
+  public GroupDirectory directory() {
+    return new GroupDirectory(directory);
   }
 
   @Override
