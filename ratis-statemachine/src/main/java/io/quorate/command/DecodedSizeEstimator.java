@@ -19,13 +19,16 @@ public final class DecodedSizeEstimator {
   public static final int OBJECT_BYTES = 96;
 
   /**
+   * The maximum nesting depth of a message. No valid request reaches it. It is below protobuf's
+   * limit of 100, so that the leader can parse any request within the frame that forwards it.
+   */
+  public static final int MAX_DEPTH = 90;
+
+  /**
    * The number of heap objects assumed for each unknown protobuf field, which is stored as a map
    * entry with several lists.
    */
   private static final int OBJECTS_PER_UNKNOWN_FIELD = 4;
-
-  /** The maximum nesting depth, equal to protobuf's recursion limit. */
-  private static final int MAX_DEPTH = 100;
 
   private DecodedSizeEstimator() {}
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrowsExactly;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
@@ -13,6 +14,7 @@ import io.quorate.proto.internal.v1.LogEntry;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Precondition;
 import io.quorate.proto.v1.Put;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -130,7 +132,7 @@ class OperationValidatorTest {
   }
 
   @Test
-  void theDeepestOperationCanBeDecodedFromTheLog() {
+  void theDeepestOperationCanBeDecoded() throws IOException {
     String metadata =
         "fields { name: 'f' value { object { ".repeat(Limits.METADATA_DEPTH + 1)
             + "} } } ".repeat(Limits.METADATA_DEPTH + 1);
@@ -138,7 +140,10 @@ class OperationValidatorTest {
         "put_documents { collection: 'c' documents { id: 'd' metadata { " + metadata + "} } }";
     var entry = LogEntry.newBuilder().setVersion(1);
     entry.addCommandsBuilder().setOperation(parse(nested(Limits.TRANSACTION_DEPTH, put)));
-    assertEquals(1, EntryCodec.decode(entry.build().toByteArray()).commands().size());
+    byte[] encoded = entry.build().toByteArray();
+    assertEquals(1, EntryCodec.decode(encoded).commands().size());
+    var in = CodedInputStream.newInstance(encoded);
+    assertTrue(DecodedSizeEstimator.objects(LogEntry.getDescriptor(), in) > 0);
   }
 
   private static String nested(int levels, String step) {

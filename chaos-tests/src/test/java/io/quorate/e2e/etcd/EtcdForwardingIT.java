@@ -1,5 +1,6 @@
 package io.quorate.e2e.etcd;
 
+import static io.quorate.e2e.etcd.EtcdCluster.assertFails;
 import static io.quorate.e2e.etcd.EtcdStubs.failure;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -16,11 +17,18 @@ import io.grpc.Status;
 import io.quorate.chaos.Clusters;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.command.Limits;
 import io.quorate.etcd.proto.KeyValue;
 import io.quorate.etcd.proto.LeaseKeepAliveRequest;
+import io.quorate.etcd.proto.RequestOp;
+import io.quorate.etcd.proto.TxnRequest;
 import io.quorate.proto.internal.v1.ForwardResult;
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.KvGrpc;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.Transaction;
+import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestException;
@@ -38,6 +46,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.function.Executable;
 
 /** Tests writes without a session, and waiting calls, while the path to the leader fails. */
 @Timeout(300)
@@ -68,9 +77,35 @@ class EtcdForwardingIT {
                                 node ->
                                     node.intercept(new ReplyLoss())
                                         .intercept((KvApi.Interceptor) this::intercept))));
+    aDeeplyNestedWriteIsRejected(EtcdStubs.connect(cluster, cluster.followers().getFirst()));
     aLostReplyIsNotRetried(cluster);
     aRejectedWriteIsRetried(EtcdStubs.connect(cluster, cluster.leader()));
     callsSurviveALeaderKill(cluster);
+  }
+
+  /** A write that the leader cannot parse would break the connection that all clients share. */
+  private static void aDeeplyNestedWriteIsRejected(EtcdStubs follower) {
+    var step = RequestOp.newBuilder();
+    step.getRequestPutBuilder().setKey(ByteString.copyFromUtf8("deep"));
+    var operation = Operation.newBuilder();
+    operation.getPutBuilder().setKey(ByteString.copyFromUtf8("deep"));
+    for (int levels = 1; levels <= 60; levels++) {
+      var txn = TxnRequest.newBuilder().addSuccess(step).build();
+      step.setRequestTxn(txn);
+      operation.setTransaction(Transaction.newBuilder().addThen(operation));
+      var write = WriteRequest.newBuilder().setOperation(operation).build();
+      if (levels > Limits.TRANSACTION_DEPTH) {
+        awaitRejection(levels, () -> follower.kv().txn(txn));
+        awaitRejection(levels, () -> KvGrpc.newBlockingStub(follower.channel()).write(write));
+      }
+    }
+  }
+
+  /** Repeats the call, because a spurious election can fail it for another reason. */
+  private static void awaitRejection(int levels, Executable call) {
+    await(levels + " levels")
+        .pollDelay(Duration.ZERO)
+        .untilAsserted(() -> assertFails(Status.Code.INVALID_ARGUMENT, "levels deep", call));
   }
 
   private void aLostReplyIsNotRetried(Cluster cluster) throws Exception {

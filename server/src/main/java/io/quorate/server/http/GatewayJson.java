@@ -1,5 +1,7 @@
 package io.quorate.server.http;
 
+import static io.quorate.command.DecodedSizeEstimator.MAX_DEPTH;
+
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
@@ -24,7 +26,6 @@ import java.util.Map;
  */
 final class GatewayJson {
   private static final JsonMapper JSON = new JsonMapper();
-  private static final int MAX_DEPTH = 100;
 
   private GatewayJson() {}
 
