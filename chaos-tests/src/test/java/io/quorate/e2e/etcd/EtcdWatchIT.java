@@ -23,6 +23,10 @@ import io.quorate.etcd.proto.CompactionRequest;
 import io.quorate.etcd.proto.KVGrpc;
 import io.quorate.etcd.proto.WatchCreateRequest;
 import io.quorate.etcd.proto.WatchResponse;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.server.api.KvApi;
+import io.quorate.server.api.RequestException;
 import io.quorate.testing.TestSeed;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
@@ -30,6 +34,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
@@ -274,6 +280,45 @@ class EtcdWatchIT {
                 var event = after.next().getEvents(0);
                 assertEquals(jump + 1, event.getKv().getModRevision());
                 assertEquals(kept, event.getPrevKv().getModRevision());
+              }
+            });
+  }
+
+  @Test
+  void aPassingConditionDoesNotRefuseAWatch() throws Exception {
+    var failures = new ConcurrentLinkedQueue<Supplier<RequestException>>();
+    KvApi.Interceptor failOnce =
+        api ->
+            new KvApi(
+                api.writes(),
+                api.reads(),
+                (request, context) -> {
+                  var failure = failures.poll();
+                  return failure == null
+                      ? api.watches().watch(request, context)
+                      : CompletableFuture.supplyAsync(failure, Thread::startVirtualThread)
+                          .thenCompose(CompletableFuture::failedFuture);
+                });
+    EtcdCluster.named("etcd-watch-start")
+        .nodes(1)
+        .beforeStart(created -> created.node(1).intercept(failOnce))
+        .run(
+            single -> {
+              // On full disks, a write trims the revision that precedes it.
+              Supplier<RequestException> trimmed =
+                  () -> {
+                    put(single.client().kv(), "k");
+                    return RequestException.of(
+                        ErrorCode.CURSOR_EXPIRED, Outcome.NOT_APPLIED, "injected");
+                  };
+              try (var watches = new WatchClient(EtcdCluster.channel(single, single.node(1)))) {
+                failures.add(trimmed);
+                watches.create("key: 'k' prev_kv: true");
+                assertEquals(List.of(put(single.client().kv(), "k")), watches.drainRevisions());
+
+                failures.add(() -> RequestException.overloaded(20, "injected"));
+                watches.send("create_request { key: 'k' }");
+                EtcdCluster.assertFails(Status.Code.UNAVAILABLE, "injected", watches.call()::read);
               }
             });
   }

@@ -10,6 +10,7 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.WatchEvent;
 import io.quorate.proto.v1.WatchRequest;
 import io.quorate.server.api.ExceptionCauses;
+import io.quorate.server.api.LimitExceededException;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.rpc.RpcException;
 import java.util.ArrayList;
@@ -122,7 +123,9 @@ final class WatchMessages {
 
   /** Describes an error that concerns only one watch. Any other error ends the call. */
   static String cancelReason(Throwable cause) {
-    if (!(ExceptionCauses.of(cause) instanceof RequestException e)) {
+    if (!(ExceptionCauses.of(cause) instanceof RequestException e)
+        || (e.error().getCode() == ErrorCode.OVERLOADED
+            && !(e instanceof LimitExceededException))) {
       throw resumable(cause);
     }
     return switch (e.error().getCode()) {

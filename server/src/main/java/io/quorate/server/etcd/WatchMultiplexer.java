@@ -14,7 +14,6 @@ import io.quorate.proto.v1.Empty;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.History;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.WatchApi;
@@ -30,7 +29,6 @@ import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
@@ -151,7 +149,7 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
             call.executor());
   }
 
-  private CompletableFuture<?> create(WatchCreateRequest request, long nextRevision) {
+  private CompletableFuture<Void> create(WatchCreateRequest request, long nextRevision) {
     long start = request.getStartRevision() == 0 ? nextRevision : request.getStartRevision();
     return call.watch(toNative(request, start))
         // A watch of a future revision starts now, and skips the earlier events.
@@ -160,18 +158,30 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
                 EtcdError.hasCode(cause, ErrorCode.FUTURE_REVISION)
                     ? call.watch(toNative(request, nextRevision))
                     : CompletableFuture.failedFuture(cause))
-        .handleAsync(
-            (stream, cause) -> {
-              if (cause == null) {
-                established(request, start, stream);
-              } else if (isCompacted(cause) && start < nextRevision) {
-                confirm(request, start).ifPresent(id -> compacted(id, start));
-              } else {
-                throw new CompletionException(ExceptionCauses.of(cause));
+        .thenAcceptAsync(stream -> established(request, start, stream), call.executor())
+        .exceptionallyComposeAsync(
+            cause -> {
+              if (!isCompacted(cause)) {
+                return CompletableFuture.failedFuture(cause);
               }
-              return null;
+              if (start >= nextRevision) {
+                return createAgain(request, nextRevision, cause);
+              }
+              confirm(request, start).ifPresent(id -> compacted(id, start));
+              return CompletableFuture.completedFuture(null);
             },
             call.executor());
+  }
+
+  /** On full disks, a single write can trim the revision that has just been read. */
+  private CompletableFuture<Void> createAgain(
+      WatchCreateRequest request, long nextRevision, Throwable cause) {
+    return refresh()
+        .thenCompose(
+            _ ->
+                revision >= nextRevision
+                    ? create(request, revision + 1)
+                    : CompletableFuture.failedFuture(cause));
   }
 
   private void established(WatchCreateRequest request, long start, WatchStream stream) {
