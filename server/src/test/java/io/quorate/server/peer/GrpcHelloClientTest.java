@@ -51,7 +51,7 @@ class GrpcHelloClientTest {
                     if (request.getFrom().getName().equals("unresponsive")) {
                       return;
                     }
-                    reply.onNext(HelloReply.newBuilder().setTerm(7).build());
+                    reply.onNext(HelloReply.newBuilder().setLeaderGrpc("n1:0").build());
                     reply.onCompleted();
                   }
                 })
@@ -94,7 +94,8 @@ class GrpcHelloClientTest {
   void helloReturnsTheReply() {
     var client = new GrpcHelloClient(address -> channel);
     assertEquals(
-        7, client.hello("n2:0", HelloRequest.getDefaultInstance(), TIMEOUT).join().getTerm());
+        "n1:0",
+        client.hello("n2:0", HelloRequest.getDefaultInstance(), TIMEOUT).join().getLeaderGrpc());
   }
 
   @Test

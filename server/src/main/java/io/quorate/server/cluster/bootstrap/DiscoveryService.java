@@ -61,9 +61,7 @@ public final class DiscoveryService {
         now.helloListener.accept(request.getFrom());
       }
       self.setGroup(now.replicator.origin().with(membership).toProto());
-      reply
-          .setTerm(leadership.term())
-          .setLeaderGrpc(membership.peer(leadership.leader()).map(PeerAddress::grpc).orElse(""));
+      reply.setLeaderGrpc(membership.peer(leadership.leader()).map(PeerAddress::grpc).orElse(""));
     }
     return reply.setSelf(self).build();
   }

@@ -120,7 +120,6 @@ final class ReplicationMonitor implements ProgressReporter.Source {
   @Override
   public void describe(Progress.Builder report) {
     report
-        .setDurableIndex(Math.max(0, core.state.durable().index()))
         .setOperations(core.operations())
         .setDiskFull(core.isDiskFull())
         .setSyncing(core.fetcher.isFetching());

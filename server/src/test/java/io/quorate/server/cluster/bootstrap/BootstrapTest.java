@@ -411,7 +411,6 @@ class BootstrapTest {
         n1.hello.hello(
             HelloRequest.newBuilder().setFrom(Identity.newBuilder().setName("n2")).build());
     assertEquals("n1:0", reply.getLeaderGrpc());
-    assertEquals(7, reply.getTerm());
     assertEquals(List.of("n2"), callers);
     GroupSpec reported = GroupSpec.of(reply.getSelf().getGroup());
     assertTrue(
