@@ -21,11 +21,6 @@ import io.quorate.client.internal.ConsistencyTokenCodec;
 public record ConsistencyToken(
     Bytes group, long epoch, long term, long index, long revision, int operation) {
 
-  /** Creates a token for the end of a log entry. */
-  public ConsistencyToken(Bytes group, long epoch, long term, long index) {
-    this(group, epoch, term, index, 0, 0);
-  }
-
   /**
    * Returns the later of two tokens, ordered by epoch, term, index, revision and operation.
    *

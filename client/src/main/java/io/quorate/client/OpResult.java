@@ -107,12 +107,7 @@ public sealed interface OpResult {
    * @param deleted the number of deleted documents
    * @param remaining the number of IDs left for a later request; always 0 in a transaction
    */
-  record DeleteDocuments(long deleted, int remaining) implements OpResult {
-    /** Creates the result of a complete delete. */
-    public DeleteDocuments(long deleted) {
-      this(deleted, 0);
-    }
-  }
+  record DeleteDocuments(long deleted, int remaining) implements OpResult {}
 
   /**
    * Reports the result of creating, altering or dropping a collection.

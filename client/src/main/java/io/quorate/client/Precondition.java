@@ -11,7 +11,7 @@ package io.quorate.client;
  */
 public record Precondition(boolean absent, long version, long createRevision, long revision) {
   /** The precondition that always holds. */
-  public static final Precondition NONE = new Precondition(false, 0, 0);
+  public static final Precondition NONE = new Precondition(false, 0, 0, 0);
 
   /**
    * Validates the precondition.
@@ -29,11 +29,6 @@ public record Precondition(boolean absent, long version, long createRevision, lo
       throw new IllegalArgumentException(
           "revision, version and create revision must not be negative");
     }
-  }
-
-  /** Creates a precondition that accepts any revision. */
-  public Precondition(boolean absent, long version, long createRevision) {
-    this(absent, version, createRevision, 0);
   }
 
   /**

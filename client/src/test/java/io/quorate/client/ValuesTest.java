@@ -30,7 +30,7 @@ class ValuesTest {
 
   @Test
   void tokensRoundTripThroughText() {
-    var token = new ConsistencyToken(Bytes.utf8("group"), 1, 2, 3);
+    var token = new ConsistencyToken(Bytes.utf8("group"), 1, 2, 3, 0, 0);
     assertEquals(token, ConsistencyToken.parse(token.toString()));
     assertThrows(IllegalArgumentException.class, () -> ConsistencyToken.parse("nonsense!"));
     assertThrows(IllegalArgumentException.class, () -> ConsistencyToken.parse(""));
@@ -38,11 +38,11 @@ class ValuesTest {
 
   @Test
   void tokensAreOrderedByEpochThenTermThenIndex() {
-    var low = new ConsistencyToken(Bytes.EMPTY, 1, 9, 900);
-    var high = new ConsistencyToken(Bytes.EMPTY, 2, 1, 1);
+    var low = new ConsistencyToken(Bytes.EMPTY, 1, 9, 900, 0, 0);
+    var high = new ConsistencyToken(Bytes.EMPTY, 2, 1, 1, 0, 0);
     assertEquals(high, low.max(high));
     assertEquals(high, high.max(low));
-    var later = new ConsistencyToken(Bytes.EMPTY, 2, 1, 2);
+    var later = new ConsistencyToken(Bytes.EMPTY, 2, 1, 2, 0, 0);
     assertEquals(later, high.max(later));
   }
 
@@ -62,7 +62,7 @@ class ValuesTest {
       assertEquals(text, WriteConcern.parse(text).toString());
     }
     assertEquals(WriteConcern.PRIMARY, WriteConcern.parse("primary"));
-    var atLeast = Consistency.atLeast(new ConsistencyToken(Bytes.EMPTY, 1, 2, 3)).toString();
+    var atLeast = Consistency.atLeast(new ConsistencyToken(Bytes.EMPTY, 1, 2, 3, 0, 0)).toString();
     for (var text :
         List.of("linearizable", "lease", "session", "eventual", "bounded:500ms", atLeast)) {
       assertEquals(text, Consistency.parse(text).toString());

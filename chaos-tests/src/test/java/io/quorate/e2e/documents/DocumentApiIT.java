@@ -146,7 +146,7 @@ class DocumentApiIT {
     assertEquals(1, documents.get("a").orElseThrow().version());
     var second = client.kv().transaction(first);
     assertFalse(second.succeeded());
-    assertEquals(List.of(new OpResult.DeleteDocuments(1)), second.results());
+    assertEquals(List.of(new OpResult.DeleteDocuments(1, 0)), second.results());
     // The vector has the wrong number of dimensions, so the whole transaction must fail, including
     // its key-value write.
     var broken =

@@ -448,7 +448,7 @@ class DocumentSafetyIT {
     assertEquals(0, documents.delete(List.of()).deleted());
     var name = documents.name();
     assertEquals(
-        List.of(new OpResult.PutDocuments(List.of()), new OpResult.DeleteDocuments(0)),
+        List.of(new OpResult.PutDocuments(List.of()), new OpResult.DeleteDocuments(0, 0)),
         client
             .kv()
             .transaction(Transaction.when().then(Op.upsert(name), Op.deleteDocuments(name)))

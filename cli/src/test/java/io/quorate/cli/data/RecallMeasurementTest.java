@@ -30,7 +30,7 @@ class RecallMeasurementTest {
 
   /** Returns hits such as "a9", whose digit is the score. An ID that starts with "new" is newer. */
   private static SearchResult result(String node, Method method, String hits) {
-    var token = new ConsistencyToken(Bytes.utf8("0123456789abcdef"), 1, 1, 1);
+    var token = new ConsistencyToken(Bytes.utf8("0123456789abcdef"), 1, 1, 1, 0, 0);
     var header =
         new ResponseHeader(
             node,

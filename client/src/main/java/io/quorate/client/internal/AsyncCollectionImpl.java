@@ -166,7 +166,7 @@ record AsyncCollectionImpl(ClientContext context, DocumentCalls calls, CallOptio
 
   @Override
   public CompletableFuture<WriteDocumentsResult> insert(List<Document> documents) {
-    return put(documents, new Precondition(true, 0, 0));
+    return put(documents, new Precondition(true, 0, 0, 0));
   }
 
   @Override

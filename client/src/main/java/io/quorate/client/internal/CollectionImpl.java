@@ -231,7 +231,7 @@ record CollectionImpl(ClientContext context, DocumentCalls calls, CallOptions ca
 
   @Override
   public WriteDocumentsResult insert(List<Document> documents) {
-    return put(documents, new Precondition(true, 0, 0));
+    return put(documents, new Precondition(true, 0, 0, 0));
   }
 
   @Override

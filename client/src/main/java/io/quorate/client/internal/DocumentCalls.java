@@ -213,7 +213,7 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
           "version must be at least 1; found %d. Pass the version of the document that was read, not of a modified copy"
               .formatted(version));
     }
-    return new Precondition(false, version, 0);
+    return new Precondition(false, version, 0, 0);
   }
 
   CompletableFuture<WriteDocumentsResult> update(
