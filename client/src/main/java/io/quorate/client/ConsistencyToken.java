@@ -54,7 +54,9 @@ public record ConsistencyToken(
     return ConsistencyTokenCodec.parse(text);
   }
 
-  /** Returns the protocol's {@code Token} message, encoded as base64url without padding. */
+  /**
+   * Returns the protocol's {@code ConsistencyToken} message, encoded as base64url without padding.
+   */
   @Override
   public String toString() {
     return ConsistencyTokenCodec.format(this);

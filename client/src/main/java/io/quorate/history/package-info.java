@@ -20,9 +20,8 @@
  *       key was absent.
  *   <li>{@code expected} is the version that a write or delete requires the key to have. It is
  *       meant for stores with consecutive versions, where the write then creates the next version.
- *       A 0 in {@code [generation,number]} matches any value. A write without this field, as in
- *       older files, is unconditional. A write that requires an absent key is a {@code cas} from
- *       null.
+ *       A 0 in {@code [generation,number]} matches any value. A write without this field is
+ *       unconditional. A write that requires an absent key is a {@code cas} from null.
  *   <li>{@code session} names the session whose guarantees apply. {@code consistency} and {@code
  *       staleness_ms} state the guarantee that a read claims.
  *   <li>{@code fence} and {@code until} apply to locks, and {@code scan} and {@code index} to scan
