@@ -133,8 +133,9 @@ final class FixtureWriter {
   }
 
   static void write(Fixtures fixtures) throws Exception {
+    assertFalse(fixtures.isSnapshot(), "set the version of the release first");
     assertFalse(
-        !fixtures.isSnapshot() && Files.exists(fixtures.directory()),
+        Files.exists(fixtures.directory()),
         fixtures.directory() + " exists, and the fixtures of a release are never regenerated");
     // Some files contain absolute paths, which must not reveal the location of the project.
     var writer = new FixtureWriter(Files.createTempDirectory(Path.of("/tmp"), "quorate-"));
@@ -152,9 +153,6 @@ final class FixtureWriter {
   private void publish(Fixtures fixtures) throws IOException {
     try (var out = Files.newBufferedWriter(output.resolve("values.properties"))) {
       values.store(out, null);
-    }
-    for (var earlier : Fixtures.all()) {
-      if (earlier.isSnapshot()) DurableFiles.deleteTree(earlier.directory());
     }
     Files.createDirectories(fixtures.directory());
     try (var files = Files.list(output)) {

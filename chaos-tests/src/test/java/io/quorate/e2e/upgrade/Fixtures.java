@@ -27,7 +27,7 @@ record Fixtures(String version) {
     }
   }
 
-  /** Returns whether the version is not a release, so that its fixtures may be replaced. */
+  /** Returns whether the version is not a release, and therefore has no fixtures. */
   boolean isSnapshot() {
     return version.endsWith("-SNAPSHOT");
   }
