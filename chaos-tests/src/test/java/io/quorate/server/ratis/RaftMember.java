@@ -84,6 +84,10 @@ record RaftMember(String name, RatisGroup group) {
     return group.division().lastIndex();
   }
 
+  long appliedIndex() {
+    return group.callbacks().local().state().applied().index();
+  }
+
   /** Proposes an entry that changes no data. */
   CompletableFuture<CommittedEntry> write() {
     return group.propose(new Entry(0, 0, List.of(ProposedCommand.of(new Command.Noop()))));
@@ -92,7 +96,7 @@ record RaftMember(String name, RatisGroup group) {
   /** Blocks until this member has applied all entries that the leader has now. */
   void awaitCaughtUpWith(RaftMember leader) {
     long index = leader.lastIndex();
-    await().until(() -> group.callbacks().local().state().applied().index() >= index);
+    await().until(() -> appliedIndex() >= index);
   }
 
   /** Makes this leader's only appender fail, and blocks until Ratis has replaced it. */

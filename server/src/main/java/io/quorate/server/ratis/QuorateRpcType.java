@@ -187,7 +187,7 @@ public final class QuorateRpcType implements RpcType {
     @Override
     public long getHeartbeatWaitTimeMs() {
       if (isPaused()) {
-        return intervalMs;
+        return Math.min(intervalMs, UNREACHABLE_RETRY_MS);
       }
       FollowerInfo follower = getFollower();
       long sinceAnswered = follower.getLastRespondedAppendEntriesSendTime().elapsedTimeMs();
