@@ -31,6 +31,7 @@ import io.quorate.testing.TestSeed;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -317,6 +318,11 @@ class EtcdWatchIT {
                 assertEquals(List.of(put(single.client().kv(), "k")), watches.drainRevisions());
 
                 failures.add(() -> RequestException.overloaded(20, "injected"));
+                watches.send("create_request { key: 'k' }");
+                EtcdCluster.assertFails(Status.Code.UNAVAILABLE, "injected", watches.call()::read);
+              }
+              try (var watches = new WatchClient(EtcdCluster.channel(single, single.node(1)))) {
+                failures.addAll(Collections.nCopies(20, trimmed));
                 watches.send("create_request { key: 'k' }");
                 EtcdCluster.assertFails(Status.Code.UNAVAILABLE, "injected", watches.call()::read);
               }

@@ -44,6 +44,7 @@ import org.jspecify.annotations.Nullable;
 final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
   private static final long NO_ID = -1;
   private static final int MAX_COMPACTED_IDS = 256;
+  private static final int MAX_START_ATTEMPTS = 3;
   private static final ReadRequest HISTORY =
       ReadRequest.newBuilder().setHistory(Empty.getDefaultInstance()).build();
 
@@ -138,7 +139,7 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
       return afterRefresh(() -> refuse(EtcdError.COMPACTED.text()));
     }
     return refresh()
-        .thenCompose(_ -> create(request, revision + 1))
+        .thenCompose(_ -> create(request, revision + 1, 1))
         .exceptionallyAsync(
             cause -> {
               boolean empty =
@@ -149,7 +150,8 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
             call.executor());
   }
 
-  private CompletableFuture<Void> create(WatchCreateRequest request, long nextRevision) {
+  private CompletableFuture<Void> create(
+      WatchCreateRequest request, long nextRevision, int attempt) {
     long start = request.getStartRevision() == 0 ? nextRevision : request.getStartRevision();
     return call.watch(toNative(request, start))
         // A watch of a future revision starts now, and skips the earlier events.
@@ -165,7 +167,7 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
                 return CompletableFuture.failedFuture(cause);
               }
               if (start >= nextRevision) {
-                return createAgain(request, nextRevision, cause);
+                return createAgain(request, nextRevision, attempt, cause);
               }
               confirm(request, start).ifPresent(id -> compacted(id, start));
               return CompletableFuture.completedFuture(null);
@@ -173,14 +175,20 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
             call.executor());
   }
 
-  /** On full disks, a single write can trim the revision that has just been read. */
+  /**
+   * On full disks, a single write can trim the revision that has just been read. If that keeps
+   * happening, the call ends, and the client resumes its watches after its own delay.
+   */
   private CompletableFuture<Void> createAgain(
-      WatchCreateRequest request, long nextRevision, Throwable cause) {
+      WatchCreateRequest request, long nextRevision, int attempt, Throwable cause) {
+    if (closed || attempt == MAX_START_ATTEMPTS) {
+      throw resumable(cause);
+    }
     return refresh()
         .thenCompose(
             _ ->
                 revision >= nextRevision
-                    ? create(request, revision + 1)
+                    ? create(request, revision + 1, attempt + 1)
                     : CompletableFuture.failedFuture(cause));
   }
 
