@@ -50,6 +50,9 @@ final class PeerConnection {
 
   private static final long HELLO_TIMEOUT = Duration.ofSeconds(3).toNanos();
 
+  /** The age up to which a channel is kept although the node at its address rejects streams. */
+  private static final long REJECTED_CHANNEL_NANOS = Duration.ofSeconds(5).toNanos();
+
   private static final long PROBE_AFTER_NANOS = Duration.ofMillis(500).toNanos();
   private static final long PROBE_TIMEOUT_NANOS = Duration.ofSeconds(2).toNanos();
 
@@ -109,6 +112,7 @@ final class PeerConnection {
    */
   private String wrongPeerReason = "";
 
+  private long dialedAt;
   private long nextDialAt;
   private long nextIdleDialAt;
   private long backoff = BACKOFF_MIN;
@@ -313,6 +317,7 @@ final class PeerConnection {
     if (stream == null && !closed && clock.getAsLong() - nextDialAt >= 0) {
       if (channel == null) {
         channel = dialer.dial(address);
+        dialedAt = clock.getAsLong();
       }
       Stream opening = new Stream();
       stream = opening;
@@ -420,8 +425,9 @@ final class PeerConnection {
 
   /**
    * Discards the gRPC stream and fails its pending requests. The channel is discarded too, so that
-   * gRPC's backoff does not delay the next connection attempt. It is kept if the peer is starting,
-   * because accepting connections would slow that peer down.
+   * gRPC's backoff does not delay the next connection attempt. It is kept for a while if a node
+   * rejects the stream, because it is starting or has replaced the peer. A TLS handshake for every
+   * attempt would slow that node down, but the address may later resolve to another one.
    */
   private void discard(Stream broken, String cause) {
     if (broken != stream) {
@@ -438,7 +444,7 @@ final class PeerConnection {
     nextIdleDialAt = broken.handshakeDone ? nextDialAt : nextDialAt + reconnectDelay.toNanos();
     sweepBy.accept(new Deadline(nextIdleDialAt, clock));
     backoff = Math.min(BACKOFF_MAX, backoff * 2);
-    if (!broken.peerIsStarting) {
+    if (!broken.rejected || clock.getAsLong() - dialedAt > REJECTED_CHANNEL_NANOS) {
       closeChannel();
     }
     if (broken.handshakeDone && !closed) {
@@ -485,7 +491,7 @@ final class PeerConnection {
     ClientCallStreamObserver<PeerFrame> requests;
 
     boolean handshakeDone;
-    boolean peerIsStarting;
+    boolean rejected;
     boolean probed;
     long probedAt;
     long measuredAt = openedAt;
@@ -541,10 +547,8 @@ final class PeerConnection {
           () -> {
             wrongPeerReason =
                 wrongCluster ? "a node of another cluster responded at " + address : "";
-            // Only the peer itself sends this status; a failed connection has another one.
-            peerIsStarting =
-                status.getCode() == Status.Code.FAILED_PRECONDITION
-                    && code == ErrorCode.UNAVAILABLE;
+            // Only a node sends this status; a failed connection has another one.
+            rejected = status.getCode() == Status.Code.FAILED_PRECONDITION;
             discardBroken(this, status.getCode() + detail);
           });
     }

@@ -56,6 +56,8 @@ class UnresponsivePeerTest {
   private volatile int maxHelloReplies = 1;
   private final AtomicInteger sockets = new AtomicInteger();
   private volatile int rejectedStreams;
+  private volatile RequestException rejection =
+      RequestException.unavailable("this node is starting");
   private Server server;
 
   @BeforeEach
@@ -105,8 +107,7 @@ class UnresponsivePeerTest {
     @Override
     public void onNext(PeerFrame frame) {
       if (streams.get() <= rejectedStreams) {
-        replies.onError(
-            GrpcErrorMapper.peerRejection(RequestException.unavailable("this node is starting")));
+        replies.onError(GrpcErrorMapper.peerRejection(rejection));
       } else if (frame.hasHello()
           && frame.getId() == 0
           && hellos.incrementAndGet() <= maxHelloReplies) {
@@ -143,7 +144,29 @@ class UnresponsivePeerTest {
 
   @Test
   void keepsTheConnectionToAPeerThatIsStarting() {
-    rejectedStreams = 3;
+    connectAfter(3);
+    assertEquals(1, sockets.get());
+  }
+
+  @Test
+  void keepsTheConnectionToTheReplacementOfAPeer() {
+    rejection = RequestException.refused("this is node c, not b");
+    connectAfter(3);
+    assertEquals(1, sockets.get());
+  }
+
+  @Test
+  void eventuallyResolvesTheAddressOfARejectingNodeAgain() {
+    rejectedStreams = 2;
+    connections.sweep();
+    await().until(() -> connections.isBroken("b"));
+    clock.advance(Duration.ofMinutes(1));
+    connectAfter(2);
+    assertEquals(2, sockets.get());
+  }
+
+  private void connectAfter(int rejections) {
+    rejectedStreams = rejections;
     await()
         .until(
             () -> {
@@ -154,8 +177,7 @@ class UnresponsivePeerTest {
               connections.sweep();
               return connections.isUp("b");
             });
-    assertEquals(4, streams.get());
-    assertEquals(1, sockets.get());
+    assertEquals(rejections + 1, streams.get());
   }
 
   @Test
