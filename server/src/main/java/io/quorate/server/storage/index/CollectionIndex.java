@@ -79,11 +79,8 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   private static final long QUIET_PERIOD_NANOS = Duration.ofSeconds(2).toNanos();
   private static final long COMMIT_INTERVAL_NANOS = Duration.ofSeconds(30).toNanos();
 
-  /**
-   * The minimum interval between Lucene commits that only record a newer log position, when the
-   * indexed content has not changed.
-   */
-  static final long POSITION_COMMIT_INTERVAL_NANOS = Duration.ofMinutes(5).toNanos();
+  private static final long MIN_POSITION_AGE_NANOS = Duration.ofSeconds(5).toNanos();
+  private static final long MAX_POSITION_AGE_NANOS = Duration.ofMinutes(5).toNanos();
 
   private final Path directory;
 
@@ -154,6 +151,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   private long refreshedNanos = System.nanoTime();
   private long lastBurstNanos = System.nanoTime() - QUIET_PERIOD_NANOS;
   private long committedNanos = System.nanoTime();
+  private long committedChanges;
 
   /** The size of the index when it was last logged as complete. */
   private int loggedEntries;
@@ -178,6 +176,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     DirectoryReader opened = null;
     try {
       this.position = IndexPosition.of(writer);
+      this.committedChanges = position.changes();
       opened = DirectoryReader.open(writer);
       this.reader = opened;
       unverifiedSegments.addAll(reader.leaves());
@@ -497,15 +496,28 @@ abstract class CollectionIndex<C> implements AutoCloseable {
       loggedEntries = reader.numDocs();
       LOG.info("the index in {} is complete, with {} entries", directory, loggedEntries);
     }
-    if (pending.isEmpty()
-        && position.asOf() < view.operations()
-        && System.nanoTime() - committedNanos > POSITION_COMMIT_INTERVAL_NANOS) {
+    if (pending.isEmpty() && isPositionDue(view, committedChanges, committedNanos)) {
       position = position.at(view, lastReadChange);
       commit();
     }
     commitIfDue();
     caughtUpPosition = pending.isEmpty() ? position.at(view, lastReadChange) : null;
     return isQuiet ? !isComplete : pending.size() >= BATCH_SIZE;
+  }
+
+  /**
+   * Returns whether a newer position should be committed although the content has not changed. A
+   * restart or a full sync sweeps an index whose position has been trimmed from the change log, so
+   * the position must stay in the newer half of that log.
+   *
+   * @param changes the change counter in the last commit
+   * @param nanos the {@link System#nanoTime} of that commit
+   */
+  static boolean isPositionDue(StateView view, long changes, long nanos) {
+    long age = System.nanoTime() - nanos;
+    return changes < view.operations()
+        && age > MIN_POSITION_AGE_NANOS
+        && (age > MAX_POSITION_AGE_NANOS || 2 * changes < view.firstChange() + view.operations());
   }
 
   /** Verifies one segment, unless the index can be made available to searches first. */
@@ -715,6 +727,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     position.write(writer, improvementProgress());
     writer.commit();
     committedNanos = System.nanoTime();
+    committedChanges = position.changes();
   }
 
   /**

@@ -143,6 +143,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   private final Map<String, ManagedIndex<I>> byName = new HashMap<>();
   private long generation = -1;
   private long savedNanos = System.nanoTime();
+  private long savedChanges;
   private boolean hasRoom;
   private int collections;
 
@@ -352,7 +353,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
     if (hasRoom || !pool.isFull()) {
       pool.nextTurn().filter(_ -> makeRoom(false)).ifPresent(next -> open(view, next));
     }
-    if (System.nanoTime() - savedNanos > CollectionIndex.POSITION_COMMIT_INTERVAL_NANOS) {
+    if (CollectionIndex.isPositionDue(view, savedChanges, savedNanos)) {
       savePositions();
     }
     return isDone
@@ -651,6 +652,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
    */
   private void savePositions() {
     savedNanos = System.nanoTime();
+    savedChanges = followed.changes();
     for (ManagedIndex<I> each : largestFirst().limit(pool.capacity.indexes()).toList()) {
       try {
         boolean isCurrent = each.index == null && !pool.waiting.contains(each);

@@ -34,6 +34,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests which indexes are open when there are more than the pool holds. */
 @Tag("integration")
@@ -82,6 +84,30 @@ class IndexManagerTest {
       awaitAllClosed(manager);
     }
     assertEquals(operations(), IndexPosition.of(files("idle")).changes());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theStoredPositionOfAnIdleIndexKeepsUpWithTheChangeLog(boolean isOpen) {
+    int retained = 1_000;
+    apply(new Command.Configure(retained, 0, 0, 0, 0, 0));
+    create("idle", 3);
+    try (var manager = newManager(isOpen ? NEVER : SOON)) {
+      await().until(() -> manager.isIdle() && opened.size() == 1 && (isOpen || openCount() == 0));
+      // The steps are small, because an index that misses changes is swept and then committed.
+      while (operations() < 2 * retained) {
+        IntStream.range(0, retained / 4).forEach(_ -> putKey());
+        await().until(manager::isIdle);
+      }
+      await()
+          .atMost(Duration.ofSeconds(30))
+          .until(
+              () -> {
+                putKey();
+                return IndexPosition.of(files("idle")).changes() > operations() - retained;
+              });
+      assertEquals(1, opened.size());
+    }
   }
 
   @Test
