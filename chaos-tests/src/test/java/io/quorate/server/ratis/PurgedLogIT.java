@@ -5,12 +5,20 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.MethodDescriptor;
 import io.quorate.chaos.Clusters;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.engine.Engine;
+import io.quorate.proto.v1.SnapshotsGrpc;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -18,19 +26,26 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests when a leader with a purged log tells a member to fetch a snapshot. */
 class PurgedLogIT {
+  private static final Duration HEARTBEAT_INTERVAL = Duration.ofMillis(50);
+
   @RegisterExtension final Clusters clusters = new Clusters();
 
   /** The first log index in a snapshot notice, other than the one that every new member gets. */
   private final CompletableFuture<Long> requested = new CompletableFuture<>();
 
+  private final AtomicInteger notices = new AtomicInteger();
+  private volatile CompletableFuture<Boolean> mayDownload = CompletableFuture.completedFuture(true);
   private RaftMember leader;
   private RaftMember member;
 
   @BeforeEach
   void start() {
-    var cluster = clusters.start(Cluster.named("purged-log").inProcess().nodes(1));
+    var builder = Cluster.named("purged-log").inProcess().nodes(1);
+    builder.set("raft.heartbeat_interval", HEARTBEAT_INTERVAL.toMillis() + "ms");
+    var cluster = clusters.start(builder);
     leader = RaftMember.of(cluster.leader());
-    member = RaftMember.addLearner(cluster, "n2", RaftMember.observer(this::recordNotice));
+    var observer = RaftMember.observer(this::recordNotice);
+    member = RaftMember.addLearner(cluster, "n2", observer, new DownloadGate());
     member.awaitCaughtUpWith(leader);
   }
 
@@ -38,6 +53,16 @@ class PurgedLogIT {
     if (message instanceof InstallSnapshotRequestProto notice) {
       long first = notice.getNotification().getFirstAvailableTermIndex().getIndex();
       if (first > 0) requested.complete(first);
+      notices.incrementAndGet();
+    }
+  }
+
+  private final class DownloadGate implements ClientInterceptor {
+    @Override
+    public <Q, R> ClientCall<Q, R> interceptCall(
+        MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+      if (SnapshotsGrpc.SERVICE_NAME.equals(method.getServiceName())) mayDownload.join();
+      return next.newCall(method, options);
     }
   }
 
@@ -55,6 +80,25 @@ class PurgedLogIT {
       // log. The member would decline an older snapshot as unnecessary, and would then never catch
       // up.
       assertEquals(last + 2, requested.get(30, TimeUnit.SECONDS));
+    }
+    member.awaitCaughtUpWith(leader);
+  }
+
+  @Test
+  void noticesAreNoMoreFrequentThanHeartbeats() throws Exception {
+    purge(fenceAndStartANewTerm());
+    mayDownload = new CompletableFuture<>();
+    try {
+      leader.group().unfence();
+      await().until(requested::isDone);
+      long began = System.nanoTime();
+      int before = notices.get();
+      await().until(() -> notices.get() - before >= 20);
+      int sent = notices.get() - before;
+      long intervals = Duration.ofNanos(System.nanoTime() - began).dividedBy(HEARTBEAT_INTERVAL);
+      assertTrue(sent <= intervals + 3, sent + " notices in " + intervals + " intervals");
+    } finally {
+      mayDownload.complete(true);
     }
     member.awaitCaughtUpWith(leader);
   }

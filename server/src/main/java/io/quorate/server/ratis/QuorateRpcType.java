@@ -1,6 +1,8 @@
 package io.quorate.server.ratis;
 
+import io.quorate.server.api.Deadline;
 import io.quorate.server.raft.ReplicationTracker;
+import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongUnaryOperator;
 import org.apache.ratis.conf.Parameters;
@@ -106,7 +108,7 @@ public final class QuorateRpcType implements RpcType {
   }
 
   static final class Appender extends GrpcLogAppender {
-    private static final long UNREACHABLE_RETRY_MS = 1000;
+    private static final long MAX_PAUSE_MS = 1000;
 
     private final FollowerProgressInterceptor progress;
     private final long intervalMs;
@@ -143,6 +145,15 @@ public final class QuorateRpcType implements RpcType {
      */
     private volatile boolean awaitsConnection;
 
+    /**
+     * Whether the appender waits before it repeats a snapshot notice. Ratis would repeat it after
+     * every reply, which takes CPU time from the download and from the leader's writes.
+     */
+    private volatile boolean awaitsSnapshot;
+
+    /** The earliest time of the next snapshot notice. Accessed only by the appender thread. */
+    private Deadline nextNotice = Deadline.after(Duration.ZERO);
+
     Appender(
         RaftServer.Division division,
         FollowerProgressInterceptor state,
@@ -162,7 +173,11 @@ public final class QuorateRpcType implements RpcType {
     }
 
     private boolean isPaused() {
-      return awaitsConnection || fence.isRaised();
+      return awaitsConnection || awaitsSnapshot || fence.isRaised();
+    }
+
+    private long pauseMs() {
+      return Math.min(intervalMs, MAX_PAUSE_MS);
     }
 
     AppendWindow window() {
@@ -187,7 +202,7 @@ public final class QuorateRpcType implements RpcType {
     @Override
     public long getHeartbeatWaitTimeMs() {
       if (isPaused()) {
-        return Math.min(intervalMs, UNREACHABLE_RETRY_MS);
+        return pauseMs();
       }
       FollowerInfo follower = getFollower();
       long sinceAnswered = follower.getLastRespondedAppendEntriesSendTime().elapsedTimeMs();
@@ -198,6 +213,7 @@ public final class QuorateRpcType implements RpcType {
     @Override
     public InstallSnapshotRequestProto newInstallSnapshotNotificationRequest(TermIndex first) {
       progress.onSnapshotNotice(getFollower());
+      nextNotice = Deadline.after(Duration.ofMillis(pauseMs()));
       return SnapshotNotice.of(getServer(), getFollowerId(), term, first);
     }
 
@@ -289,8 +305,9 @@ public final class QuorateRpcType implements RpcType {
       window.cancelIfStalled();
       awaitsConnection =
           !window.hasStream()
-              && getFollower().getLastRpcSendTime().elapsedTimeMs() < UNREACHABLE_RETRY_MS
+              && getFollower().getLastRpcSendTime().elapsedTimeMs() < MAX_PAUSE_MS
               && unreachable.getAsBoolean();
+      awaitsSnapshot = !nextNotice.isPast() && super.shouldNotifyToInstallSnapshot() != null;
       // Set the flag before computing the sleep time, so that any later change to the commit index
       // wakes this thread.
       inLongSleep = true;
