@@ -57,11 +57,11 @@ import java.util.regex.Pattern;
  */
 public final class SnapshotService implements BindableService, Closeable {
   /**
-   * The maximum number of concurrent snapshot calls of each kind. A receiving node uses only one
-   * stream at a time. The limit leaves room for streams whose receiver has disappeared, and for
+   * The maximum number of concurrent snapshot calls of each kind. A receiving node uses up to four
+   * streams at a time. The limit leaves room for streams whose receiver has disappeared, and for
    * calls that are waiting for a snapshot to be created.
    */
-  private static final int MAX_CALLS = 8;
+  private static final int MAX_CALLS = 24;
 
   /**
    * How long a node may stop reading a snapshot download before the stream fails and the sending

@@ -1,5 +1,6 @@
 package io.quorate.server.replication.snapshot;
 
+import com.google.common.base.Throwables;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.command.Entry;
 import io.quorate.command.TermIndex;
@@ -22,15 +23,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorCompletionService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -65,11 +71,7 @@ public final class SnapshotFetcher implements AutoCloseable {
   private volatile Optional<String> lastError = Optional.empty();
   private volatile boolean closed;
 
-  /**
-   * The number of bytes received. Accessed only by the fetch thread, of which at most one runs at a
-   * time.
-   */
-  private long bytesFromNetwork;
+  private final AtomicLong bytesFromNetwork = new AtomicLong();
 
   /**
    * The ID of the last snapshot in which a downloaded file failed its checksum. Accessed only by
@@ -281,7 +283,7 @@ public final class SnapshotFetcher implements AutoCloseable {
     int failures = 0;
     while (true) {
       String address = nodes.apply(node);
-      long before = bytesFromNetwork;
+      long before = bytesFromNetwork.get();
       try {
         StagedSnapshot staged = fetchFrom(address, groupId, requirement);
         totals.fullSyncs().incrementAndGet();
@@ -298,7 +300,7 @@ public final class SnapshotFetcher implements AutoCloseable {
         retries.incrementAndGet();
         // Do not count the bytes of a corrupt file as progress. Progress resets the retry limit,
         // so the download could otherwise repeat forever.
-        boolean progress = bytesFromNetwork > before && !(e instanceof CorruptFileException);
+        boolean progress = bytesFromNetwork.get() > before && !(e instanceof CorruptFileException);
         failures = progress ? 1 : failures + 1;
         LOG.info(
             "fetching a snapshot from {} failed (consecutive failures: {}): {}",
@@ -325,7 +327,7 @@ public final class SnapshotFetcher implements AutoCloseable {
   }
 
   private StagedSnapshot fetchFrom(String address, String groupId, Requirement requirement)
-      throws IOException {
+      throws IOException, InterruptedException {
     Manifest offered = source.open(address, groupId);
     check(address, offered, requirement);
     StagingDirectory staging = StagingDirectory.open(root, groupId, offered);
@@ -347,11 +349,7 @@ public final class SnapshotFetcher implements AutoCloseable {
         address,
         present,
         manifest.totalBytes());
-    for (ManifestFile file : manifest.files()) {
-      if (!staging.isFinished(file)) {
-        download(address, staging, file);
-      }
-    }
+    download(address, staging);
     StagedSnapshot staged = staging.complete();
     source.close(address, manifest.id());
     return staged;
@@ -371,12 +369,21 @@ public final class SnapshotFetcher implements AutoCloseable {
     }
   }
 
-  private void download(String address, StagingDirectory staging, ManifestFile file)
-      throws IOException {
+  private void download(String address, StagingDirectory staging)
+      throws IOException, InterruptedException {
     String id = staging.manifest().id();
+    Map<Boolean, List<ManifestFile>> isSmall =
+        staging.manifest().files().stream()
+            .filter(file -> !staging.isFinished(file))
+            .collect(Collectors.partitioningBy(config::isSmall));
     try {
-      new FileDownload(staging, file, this::onReceived)
-          .run(offset -> source.read(address, id, file.name(), offset));
+      // The time for a small file is mostly that of its round trip and its fsync.
+      download(
+          address,
+          staging,
+          isSmall.getOrDefault(true, List.of()),
+          TransferConfig.SMALL_FILES_PER_STREAM);
+      download(address, staging, isSmall.getOrDefault(false, List.of()), 1);
     } catch (CorruptFileException e) {
       // A first checksum mismatch may come from a partial download that a local crash damaged. A
       // second one means that the sender's copy is corrupt, so release that snapshot to make the
@@ -389,8 +396,38 @@ public final class SnapshotFetcher implements AutoCloseable {
     }
   }
 
+  /** Downloads files on a number of threads, which have all stopped when this method returns. */
+  private void download(
+      String address, StagingDirectory staging, List<ManifestFile> files, int threads)
+      throws IOException, InterruptedException {
+    String id = staging.manifest().id();
+    var factory = NodeThreads.platform().name("snapshot-download-", 0).factory();
+    try (var executor = Executors.newFixedThreadPool(threads, factory)) {
+      var downloads = new ExecutorCompletionService<ManifestFile>(executor);
+      try {
+        for (ManifestFile file : files) {
+          var _ =
+              downloads.submit(
+                  () -> {
+                    new FileDownload(staging, file, this::onReceived)
+                        .run(offset -> source.read(address, id, file.name(), offset));
+                    return file;
+                  });
+        }
+        for (int i = 0; i < files.size(); i++) {
+          downloads.take().get();
+        }
+      } catch (ExecutionException e) {
+        Throwables.throwIfUnchecked(e.getCause());
+        throw (IOException) e.getCause();
+      } finally {
+        executor.shutdownNow();
+      }
+    }
+  }
+
   private void onReceived(int bytes) {
-    bytesFromNetwork += bytes;
+    bytesFromNetwork.addAndGet(bytes);
     totals.bytes().add(bytes);
     bytesReceived.addAndGet(bytes);
     throttle.acquire(bytes);

@@ -43,8 +43,9 @@ public final class SnapshotServer implements AutoCloseable {
   private static final Duration ABANDONED_AFTER = Duration.ofSeconds(30);
 
   /**
-   * The number of files that can be sent to backup jobs at once, and likewise to mirrors. A reader
-   * downloads one file at a time, but its previous stream may not have been closed yet.
+   * The number of large files that can be sent to backup jobs at once, and likewise to mirrors. A
+   * reader downloads one large file at a time, but its previous stream may not have been closed
+   * yet.
    */
   private static final int MAX_SINGLE_READER_STREAMS = 2;
 
@@ -53,12 +54,11 @@ public final class SnapshotServer implements AutoCloseable {
    * none can delay the others. The object's monitor is held while a snapshot is created.
    */
   private static final class Slots {
-    final int maxStreams;
+    /** Has one permit for each small file that may be sent at once. */
     final Semaphore streams;
 
     Slots(int maxStreams) {
-      this.maxStreams = maxStreams;
-      this.streams = new Semaphore(maxStreams);
+      this.streams = new Semaphore(maxStreams * TransferConfig.SMALL_FILES_PER_STREAM);
     }
   }
 
@@ -287,10 +287,10 @@ public final class SnapshotServer implements AutoCloseable {
               .formatted(file, found.sizeBytes(), offset));
     }
     Slots slots = slotsOf(snapshot.requester);
-    Semaphore permits = slots.streams;
-    if (!permits.tryAcquire()) {
+    int permits = config.isSmall(found) ? 1 : TransferConfig.SMALL_FILES_PER_STREAM;
+    if (!slots.streams.tryAcquire(permits)) {
       throw RequestException.overloaded(
-          RETRY_AFTER_MS, "%d snapshot files are already being sent".formatted(slots.maxStreams));
+          RETRY_AFTER_MS, "too many snapshot files are already being sent");
     }
     try {
       return new ChunkReader(
@@ -307,9 +307,9 @@ public final class SnapshotServer implements AutoCloseable {
             }
             bytesSent.addAndGet(sent);
           },
-          permits::release);
+          () -> slots.streams.release(permits));
     } catch (IOException e) {
-      permits.release();
+      slots.streams.release(permits);
       throw e;
     }
   }

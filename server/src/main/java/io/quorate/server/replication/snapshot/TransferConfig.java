@@ -4,6 +4,7 @@ import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.ReplicationSettings;
 import io.quorate.server.config.StorageSettings;
 import io.quorate.server.config.TuningConstants;
+import io.quorate.server.peer.ManifestFile;
 import java.time.Duration;
 
 /**
@@ -34,6 +35,9 @@ public record TransferConfig(
 
   /** The maximum size of one chunk of a snapshot file that a node sends or accepts. */
   public static final int MAX_CHUNK_BYTES = 4 << 20;
+
+  /** The number of {@linkplain #isSmall small} files that count as one stream. */
+  static final int SMALL_FILES_PER_STREAM = 4;
 
   public static final TransferConfig DEFAULT =
       new TransferConfig(
@@ -94,6 +98,11 @@ public record TransferConfig(
    */
   int streams() {
     return Math.clamp(memoryBytes / (2L * chunkBytes), 1, 64);
+  }
+
+  /** Returns whether {@link #SMALL_FILES_PER_STREAM} files of this size fit in one chunk. */
+  boolean isSmall(ManifestFile file) {
+    return file.sizeBytes() <= chunkBytes / SMALL_FILES_PER_STREAM;
   }
 
   /**

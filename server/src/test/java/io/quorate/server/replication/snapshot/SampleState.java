@@ -39,6 +39,9 @@ final class SampleState implements SnapshotFactory {
    */
   volatile int indexBytes;
 
+  /** The number of additional files of 100 bytes. */
+  volatile int smallFiles;
+
   final AtomicInteger created = new AtomicInteger();
 
   SampleState(long seed) {
@@ -53,6 +56,9 @@ final class SampleState implements SnapshotFactory {
     files.add(write(directory, "000001.sst", LARGE_BYTES));
     files.add(write(directory, "000002.sst", 100_000));
     files.add(write(directory, "empty", 0));
+    for (int i = 0; i < smallFiles; i++) {
+      files.add(write(directory, "small" + i, 100));
+    }
     created.incrementAndGet();
     return new Contents(Entry.VERSION, position, files);
   }

@@ -30,6 +30,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests which snapshots a node keeps on disk for others to download, and for how long. */
 class SnapshotServerTest {
@@ -270,20 +272,21 @@ class SnapshotServerTest {
     assertThrows(RequestException.class, () -> server.open(GROUP, member("b")));
   }
 
-  @Test
-  void noMoreStreamsAreOpenThanTheMemoryAllows() throws IOException {
+  @ParameterizedTest
+  @CsvSource({"000001.sst, 8", "CURRENT, 32"})
+  void noMoreStreamsAreOpenThanTheMemoryAllows(String file, int limit) throws IOException {
     Manifest manifest = server.open(GROUP, member("b"));
     List<ChunkStream> open = new ArrayList<>();
-    for (int i = 0; i < 8; i++) {
-      open.add(server.read(manifest.id(), "CURRENT", 0));
+    for (int i = 0; i < limit; i++) {
+      open.add(server.read(manifest.id(), file, 0));
     }
     RequestException e =
-        assertThrows(RequestException.class, () -> server.read(manifest.id(), "CURRENT", 0));
+        assertThrows(RequestException.class, () -> server.read(manifest.id(), file, 0));
     assertEquals(ErrorCode.OVERLOADED, code(e));
     open.getFirst().close();
     open.getFirst().close();
-    open.add(server.read(manifest.id(), "CURRENT", 0));
-    assertThrows(RequestException.class, () -> server.read(manifest.id(), "CURRENT", 0));
+    open.add(server.read(manifest.id(), file, 0));
+    assertThrows(RequestException.class, () -> server.read(manifest.id(), file, 0));
     open.forEach(ChunkStream::close);
   }
 

@@ -117,10 +117,10 @@ class SnapshotServiceTest {
   void backupsHaveTheirOwnStreamLimit() throws IOException {
     String backup = snapshots.open(GROUP, SnapshotRequester.newBackup()).id();
     String member = snapshots.open(GROUP, requester(Kind.MEMBER)).id();
-    try (var _ = snapshots.read(backup, "CURRENT", 0);
-        var _ = snapshots.read(backup, "CURRENT", 0)) {
-      assertThrows(RequestException.class, () -> snapshots.read(backup, "CURRENT", 0));
-      snapshots.read(member, "CURRENT", 0).close();
+    try (var _ = snapshots.read(backup, "000001.sst", 0);
+        var _ = snapshots.read(backup, "000001.sst", 0)) {
+      assertThrows(RequestException.class, () -> snapshots.read(backup, "000001.sst", 0));
+      snapshots.read(member, "000001.sst", 0).close();
     }
   }
 

@@ -144,6 +144,18 @@ class SnapshotTransferTest {
   }
 
   @Test
+  void smallFilesDoNotWaitForEachOther() throws Exception {
+    state.smallFiles = 20;
+    source.after(
+        1,
+        chunk -> {
+          Awaitility.await().until(() -> source.reads.size() > state.smallFiles);
+          return chunk;
+        });
+    assertComplete(fetched(fetcher()));
+  }
+
+  @Test
   void aBrokenConnectionIsResumedAtTheByteReached() throws Exception {
     source.after(
         SampleState.LARGE_BYTES / 2,
