@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -48,7 +49,7 @@ public final class SoakRun {
   /** The timeout of each call. It exceeds the limit on a step, so that a pause is measured. */
   static final Duration CALL_TIMEOUT = Duration.ofSeconds(90);
 
-  /** The longest time that a step of any workload may take, even during a fault. */
+  /** The longest time that a step of any workload may take after the warm-up, even in a fault. */
   private static final Duration MAX_STEP_TIME = Duration.ofSeconds(10);
 
   /** The limits, which are low enough to be reached during the warm-up. */
@@ -112,6 +113,8 @@ public final class SoakRun {
   private final Checks checks = new Checks();
   private final List<Future<?>> tasks = new ArrayList<>();
   private final Faults faults;
+  private final Map<String, Double> longestWarmUpSteps = new ConcurrentSkipListMap<>();
+  private volatile boolean isWarm;
 
   private SoakRun(Options options, Cluster cluster, Path repository) {
     this.options = options;
@@ -158,7 +161,8 @@ public final class SoakRun {
         .add("passed", false)
         .add("faults_at_minutes", faultMinutes())
         .add("settings", SETTINGS)
-        .add("operations", operations);
+        .add("operations", operations)
+        .add("longest_steps_of_the_warm_up_s", longestWarmUpSteps);
     var members = cluster.clientBuilder().readPreference(ReadPreference.PRIMARY);
     var mirror = cluster.security().clientBuilder().endpoints(cluster.node("m1").address());
     try (var client = members.timeout(CALL_TIMEOUT).build();
@@ -214,6 +218,7 @@ public final class SoakRun {
         var warmUpSeconds = Math.min(600, 10 * options.minutes());
         var before = measureSustainedSpeed(pacer, warmUpSeconds, "sustained_before");
         pacer.setSpeed(REQUESTED_SHARE * before);
+        isWarm = true;
         var _ = latencies.takeInterval();
         var achieved = monitor(pacer, threads);
         // The JVMs may have become faster since the first measurement.
@@ -316,11 +321,16 @@ public final class SoakRun {
   private @Nullable Void repeat(
       SoakWorkload workload, int number, Pacer pacer, SplittableRandom intervals) throws Exception {
     var period = workload.period().toNanos();
-    var check = "longest step of " + workload.getClass().getSimpleName() + ", s";
+    var name = workload.getClass().getSimpleName();
     while (pacer.advance(number, period / 2 + intervals.nextLong(period))) {
       var began = System.nanoTime();
       workload.step();
-      checks.atMost(check, (System.nanoTime() - began) / 1e9, (double) MAX_STEP_TIME.toSeconds());
+      var seconds = (System.nanoTime() - began) / 1e9;
+      // The first steps compete with the compilers of five JVMs, on a machine that is saturated.
+      if (!isWarm) longestWarmUpSteps.merge(name, seconds, Math::max);
+      else
+        checks.atMost(
+            "longest step of " + name + ", s", seconds, (double) MAX_STEP_TIME.toSeconds());
     }
     return null;
   }
