@@ -26,6 +26,9 @@ final class ChunkReader implements ChunkStream {
   private final Runnable onClose;
   private long offset;
 
+  /** Differs from the state of the channel, which an interrupt also closes. */
+  private boolean closed;
+
   ChunkReader(
       Path path,
       ManifestFile file,
@@ -67,9 +70,10 @@ final class ChunkReader implements ChunkStream {
 
   @Override
   public void close() {
-    if (!channel.isOpen()) {
+    if (closed) {
       return;
     }
+    closed = true;
     onClose.run();
     try {
       channel.close();

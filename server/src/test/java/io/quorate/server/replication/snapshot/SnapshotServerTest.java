@@ -272,6 +272,18 @@ class SnapshotServerTest {
     assertThrows(RequestException.class, () -> server.open(GROUP, member("b")));
   }
 
+  @Test
+  void anInterruptedStreamDoesNotCountAfterItIsClosed() throws IOException {
+    Manifest manifest = server.open(GROUP, member("b"));
+    for (int i = 0; i < 9; i++) {
+      try (ChunkStream stream = server.read(manifest.id(), "000001.sst", 0)) {
+        Thread.currentThread().interrupt();
+        assertThrows(IOException.class, stream::next);
+        assertTrue(Thread.interrupted());
+      }
+    }
+  }
+
   @ParameterizedTest
   @CsvSource({"000001.sst, 8", "CURRENT, 32"})
   void noMoreStreamsAreOpenThanTheMemoryAllows(String file, int limit) throws IOException {
