@@ -496,7 +496,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
       loggedEntries = reader.numDocs();
       LOG.info("the index in {} is complete, with {} entries", directory, loggedEntries);
     }
-    if (pending.isEmpty() && isPositionDue(view, committedChanges, committedNanos)) {
+    if (hasRoom && pending.isEmpty() && isPositionDue(view, committedChanges, committedNanos)) {
       position = position.at(view, lastReadChange);
       commit();
     }
@@ -506,7 +506,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   }
 
   /**
-   * Returns whether a newer position should be committed although the content has not changed. A
+   * Returns whether a newer position should be committed, even if the content has not changed. A
    * restart or a full sync sweeps an index whose position has been trimmed from the change log, so
    * the position must stay in the newer half of that log.
    *

@@ -354,7 +354,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
       pool.nextTurn().filter(_ -> makeRoom(false)).ifPresent(next -> open(view, next));
     }
     if (CollectionIndex.isPositionDue(view, savedChanges, savedNanos)) {
-      savePositions();
+      savePositions(() -> openRequested(view));
     }
     return isDone
         && requested.isEmpty()
@@ -501,6 +501,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
     adoptReceived(viewGeneration);
     deleteAllBut(indexes.values().stream().map(each -> each.directory).collect(Collectors.toSet()));
     generation = viewGeneration;
+    savedChanges = 0;
     isStarting = false;
   }
 
@@ -649,11 +650,13 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   /**
    * Records in the largest closed indexes that they are still current. Otherwise they would be
    * swept after a restart or a full sync, once the change log has been trimmed.
+   *
+   * @param pause runs before each index, because all commits together can take seconds
    */
-  private void savePositions() {
-    savedNanos = System.nanoTime();
+  private void savePositions(Runnable pause) {
     savedChanges = followed.changes();
     for (ManagedIndex<I> each : largestFirst().limit(pool.capacity.indexes()).toList()) {
+      pause.run();
       try {
         boolean isCurrent = each.index == null && !pool.waiting.contains(each);
         if (hasRoom && isCurrent && each.indexedUpTo < followed.changes()) {
@@ -664,6 +667,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
         warn("cannot update", each, e);
       }
     }
+    savedNanos = System.nanoTime();
   }
 
   /** Commits and closes an index if it is open. If it has work left, it waits for another turn. */
@@ -698,7 +702,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
     try {
       if (worker.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
           && boostedWorker.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-        savePositions();
+        savePositions(() -> {});
         List.copyOf(pool.open).forEach(this::close);
       } else {
         LOG.warn(
