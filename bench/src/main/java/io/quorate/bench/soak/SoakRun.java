@@ -49,7 +49,7 @@ public final class SoakRun {
   /** The timeout of each call. It exceeds the limit on a step, so that a pause is measured. */
   static final Duration CALL_TIMEOUT = Duration.ofSeconds(90);
 
-  /** The longest time that a step of any workload may take after the warm-up, even in a fault. */
+  /** The longest time that a step of any workload may take after the warm-up, including faults. */
   private static final Duration MAX_STEP_TIME = Duration.ofSeconds(10);
 
   /** The limits, which are low enough to be reached during the warm-up. */

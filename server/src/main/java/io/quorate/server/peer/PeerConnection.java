@@ -425,9 +425,10 @@ final class PeerConnection {
 
   /**
    * Discards the gRPC stream and fails its pending requests. The channel is discarded too, so that
-   * gRPC's backoff does not delay the next connection attempt. It is kept for a while if a node
-   * rejects the stream, because it is starting or has replaced the peer. A TLS handshake for every
-   * attempt would slow that node down, but the address may later resolve to another one.
+   * gRPC's backoff does not delay the next connection attempt. If a node has rejected the stream,
+   * such as a peer that is starting or its replacement, the channel is kept, because a TLS
+   * handshake for every attempt would slow that node down. An old channel is still discarded,
+   * because the host name may have a new IP address.
    */
   private void discard(Stream broken, String cause) {
     if (broken != stream) {
