@@ -418,8 +418,9 @@ public final class SnapshotFetcher implements AutoCloseable {
           downloads.take().get();
         }
       } catch (ExecutionException e) {
-        Throwables.throwIfUnchecked(e.getCause());
-        throw (IOException) e.getCause();
+        Throwable cause = Objects.requireNonNull(e.getCause());
+        Throwables.throwIfUnchecked(cause);
+        throw (IOException) cause;
       } finally {
         executor.shutdownNow();
       }
