@@ -95,7 +95,7 @@ class IndexManagerTest {
     try (var manager = newManager(isOpen ? NEVER : SOON)) {
       await().until(() -> manager.isIdle() && opened.size() == 1 && (isOpen || openCount() == 0));
       // The steps are small, because an index that misses changes is swept and then committed.
-      while (operations() < 2 * retained) {
+      while (operations() < 2L * retained) {
         IntStream.range(0, retained / 4).forEach(_ -> putKey());
         await().until(manager::isIdle);
       }
