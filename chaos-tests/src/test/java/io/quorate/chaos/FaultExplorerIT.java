@@ -28,6 +28,7 @@ class FaultExplorerIT {
         "consensus isolate:leader add repair kill:leader purge repair repeat",
         "semi-sync wipe:follower restart hold:leader promote repair",
         "consensus halt:follower add isolate:leader repair",
+        "consensus fail-writes:follower promote",
       })
   void survives(String plan) {
     new FaultExplorer().run(Plan.parse(plan), TestSeed.value());

@@ -79,7 +79,8 @@ class AddedMemberIT {
     var requests = new RaftAdminRequestFactory(a.id(), RaftServerHost.id(leader.group().origin()));
     var server = leader.division().getRaftServer();
     assertRefused(
-        new RaftAdminClient(server, requests, new RaftExceptionTranslator(() -> ""))
+        new RaftAdminClient(
+                server, requests, new RaftExceptionTranslator(() -> ""), () -> 0, Runnable::run)
             .setConfiguration(outdated, List.of(a, b, d), List.of()));
     assertEquals(index, leader.group().configurationIndex());
 

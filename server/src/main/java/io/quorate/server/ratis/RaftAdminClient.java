@@ -12,6 +12,8 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.server.RaftServer;
 
@@ -22,6 +24,8 @@ final class RaftAdminClient {
   private final RaftServer server;
   private final RaftAdminRequestFactory requests;
   private final RaftExceptionTranslator failures;
+  private final LongSupplier term;
+  private final Executor completions;
 
   private volatile Runnable beforeTransfer = () -> {};
   private volatile Runnable afterTransfer = () -> {};
@@ -29,11 +33,23 @@ final class RaftAdminClient {
   @GuardedBy("this")
   private int transfers;
 
+  /**
+   * Creates the client.
+   *
+   * @param completions the executor that completes the returned futures. Ratis completes its own
+   *     under the member's lock, and deadlocks if a callback then submits another request.
+   */
   RaftAdminClient(
-      RaftServer server, RaftAdminRequestFactory requests, RaftExceptionTranslator failures) {
+      RaftServer server,
+      RaftAdminRequestFactory requests,
+      RaftExceptionTranslator failures,
+      LongSupplier term,
+      Executor completions) {
     this.server = server;
     this.requests = requests;
     this.failures = failures;
+    this.term = term;
+    this.completions = completions;
   }
 
   void aroundTransfer(Runnable before, Runnable after) {
@@ -55,10 +71,11 @@ final class RaftAdminClient {
   }
 
   /**
-   * Repeats a transfer that times out early. Ratis 3.3.0 does not cancel the timer of a completed
-   * transfer, which then aborts this node's next one.
+   * Repeats a transfer that times out early, unless there has been an election. Ratis 3.3.0 does
+   * not cancel the timer of a completed transfer, which then aborts this node's next one.
    */
   private CompletableFuture<Void> transfer(String target, Deadline deadline, int attempts) {
+    long startTerm = term.getAsLong();
     // Ratis would replace a timeout of zero with its default.
     Duration timeout = Comparators.max(Duration.ofMillis(1), deadline.remaining());
     return result(
@@ -70,7 +87,7 @@ final class RaftAdminClient {
                   ExceptionCauses.of(failure) instanceof RequestException e
                       && e.error().getCode() == ErrorCode.TIMEOUT;
               // The first attempt may have taken effect, so a rejection must not replace its error.
-              return timedOut && attempts > 1 && !deadline.isPast()
+              return timedOut && attempts > 1 && !deadline.isPast() && term.getAsLong() == startTerm
                   ? transfer(target, deadline, attempts - 1).exceptionallyCompose(_ -> failed)
                   : failed;
             });
@@ -96,14 +113,15 @@ final class RaftAdminClient {
   private CompletableFuture<Void> result(Call call) {
     try {
       return call.start()
-          .handle(
+          .handleAsync(
               (reply, failure) -> {
                 Throwable cause = failure != null ? failure : reply.getException();
                 if (cause != null) {
                   throw failures.ofAdmin(cause);
                 }
                 return null;
-              });
+              },
+              completions);
     } catch (IOException | RuntimeException e) {
       RequestException failure = failures.ofAdmin(e);
       return CompletableFuture.failedFuture(failure);

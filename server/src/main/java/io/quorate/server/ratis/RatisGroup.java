@@ -25,6 +25,7 @@ import io.quorate.server.ratis.workaround.FollowerLog;
 import io.quorate.server.ratis.workaround.NextIndexBackoffFix;
 import io.quorate.server.ratis.workaround.PeerChannels;
 import io.quorate.server.ratis.workaround.UnverifiedCommitFix;
+import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.storage.state.ApplyScheduler;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.server.storage.state.StateMachineResources;
@@ -133,7 +134,9 @@ public final class RatisGroup implements Replicator, AutoCloseable {
     var requests = new RaftAdminRequestFactory(host.self(), group);
     this.division =
         new LocalRaftMember(host, spec, requests, pending, events, registry, fullSync, selfCheck);
-    this.admin = new RaftAdminClient(host.server(), requests, failures);
+    this.admin =
+        new RaftAdminClient(
+            host.server(), requests, failures, division::currentTerm, AsyncCalls.VIRTUAL_THREADS);
     var appends =
         new DurableAppendInterceptor(
             FollowerLog.of(division::ratisDivision),

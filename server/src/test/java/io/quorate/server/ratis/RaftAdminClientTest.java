@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
@@ -39,6 +40,7 @@ class RaftAdminClientTest {
   }
 
   private final List<Call> calls = new ArrayList<>();
+  private final AtomicLong term = new AtomicLong();
   private final RaftAdminClient client =
       new RaftAdminClient(
           Reflection.newProxy(
@@ -49,7 +51,9 @@ class RaftAdminClientTest {
                 return calls.getLast().reply();
               }),
           new RaftAdminRequestFactory("a", RaftGroupId.randomId()),
-          new RaftExceptionTranslator(() -> ""));
+          new RaftExceptionTranslator(() -> ""),
+          term::get,
+          Runnable::run);
   private boolean leaseSuspended;
 
   @BeforeEach
@@ -80,6 +84,17 @@ class RaftAdminClientTest {
 
     calls.getLast().finish(null);
     transfer.join();
+    assertFalse(leaseSuspended);
+  }
+
+  @Test
+  void doesNotRepeatATransferAfterAnElection() {
+    var transfer = client.transferLeadership("b", TIMEOUT);
+    term.incrementAndGet();
+    calls.getFirst().finish(new TransferLeadershipException("another node was elected"));
+
+    assertTrue(transfer.isCompletedExceptionally());
+    assertEquals(1, calls.size());
     assertFalse(leaseSuspended);
   }
 
