@@ -277,7 +277,9 @@ public final class FakeReplicator implements Replicator {
       follow(target, leadership.term() + 1);
       return CompletableFuture.completedFuture(null);
     }
-    if (!failedTransfer.winner().isEmpty()) {
+    if (failedTransfer.winner().equals(self)) {
+      lead(leadership.term() + 1);
+    } else if (!failedTransfer.winner().isEmpty()) {
       follow(failedTransfer.winner(), leadership.term() + 1);
     }
     return CompletableFuture.failedFuture(failedTransfer.failure());

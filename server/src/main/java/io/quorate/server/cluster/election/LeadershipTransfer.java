@@ -141,8 +141,8 @@ public final class LeadershipTransfer {
   /**
    * Transfers leadership to the given voter.
    *
-   * @throws RequestException {@code REFUSED} with the reason if the target is not eligible, {@code
-   *     TIMEOUT}, or {@code NOT_LEADER}
+   * @throws RequestException {@code REFUSED} with the reason if the target is not eligible or this
+   *     node is elected again, {@code TIMEOUT}, or {@code NOT_LEADER}
    */
   public LeaderChange transferTo(
       PeerAddress target, String trigger, String requestedBy, Deadline deadline) {
@@ -203,6 +203,15 @@ public final class LeadershipTransfer {
           Outcome.UNKNOWN, action + ": this node stepped down, but no new leader is known yet");
     }
     String leader = replicator.leadership().leader();
+    if (leader.equals(replicator.self())) {
+      // Only a ready leader can try another target.
+      BlockingWaits.until(() -> !replicator.isBecomingLeader(), confirmBy);
+      throw RequestException.refused(
+          target.name()
+              + " did not win the election, and the leader was elected again; check the log of "
+              + target.name()
+              + ", or choose another node");
+    }
     // The transfer is complete. Wait until the new leader is ready, if time allows, so that the
     // caller's next request succeeds.
     BlockingWaits.until(() -> targets.isServing(leader), confirmBy);

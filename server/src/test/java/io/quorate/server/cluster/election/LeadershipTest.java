@@ -191,6 +191,16 @@ class LeadershipTest {
   }
 
   @Test
+  void transferFailsIfThisNodeIsElectedAgain() {
+    starts.put("c", 1000L);
+    raft.failedTransfers.put("b", new FakeReplicator.FailedTransfer("a", transferTimedOut()));
+    assertTrue(
+        rejectionMessage(() -> leadershipTransfer.transferTo(peer("b"), "transfer", "", soon()))
+            .startsWith("b did not win the election"));
+    assertEquals("c", leadershipTransfer.stepDown("step_down", "", soon()).getLeader());
+  }
+
+  @Test
   void transferFailsIfNoNewLeaderIsElected() {
     raft.failedTransfers.put("c", new FakeReplicator.FailedTransfer("", transferTimedOut()));
     RequestException failure =
