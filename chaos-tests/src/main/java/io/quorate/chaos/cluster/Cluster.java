@@ -1,9 +1,12 @@
 package io.quorate.chaos.cluster;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
+import com.sun.management.HotSpotDiagnosticMXBean.ThreadDumpFormat;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.TlsChannelCredentials;
 import io.quorate.chaos.Await;
+import io.quorate.chaos.TestLog;
 import io.quorate.chaos.invariant.RaftInvariants;
 import io.quorate.chaos.invariant.RareState;
 import io.quorate.chaos.network.Network;
@@ -12,6 +15,8 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateClientBuilder;
 import io.quorate.tls.CertifiedKey;
 import io.quorate.tls.TrustAnchors;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -91,6 +96,25 @@ public final class Cluster implements AutoCloseable {
 
   boolean isInProcess() {
     return network != null;
+  }
+
+  /**
+   * Saves thread dumps, which show where a hung node is blocked. A process appends its dump to its
+   * log, and an in-process cluster writes {@code threads.txt} in its directory.
+   */
+  public void dumpThreads() {
+    if (!isInProcess()) {
+      nodesAndMirrors().stream().filter(ClusterNode::isUp).forEach(ClusterNode::dumpThreads);
+      return;
+    }
+    try {
+      ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
+          .dumpThreads(
+              directory.resolve("threads.txt").toAbsolutePath().toString(),
+              ThreadDumpFormat.TEXT_PLAIN);
+    } catch (IOException e) {
+      TestLog.line("cannot save a thread dump: %s", e);
+    }
   }
 
   /** Returns the links between the nodes of an in-process cluster. */

@@ -413,13 +413,7 @@ public final class ClusterBuilder {
       TestLog.line("last lines of %s (%s):", node, node.log().path());
       System.out.println(node.log().tail(TAIL_LINES));
     }
-    // Request thread dumps, which show where a hung node is blocked. Each dump goes to the node's
-    // log file, which is kept after a failure.
-    if (!cluster.isInProcess()) {
-      cluster.nodesAndMirrors().stream()
-          .filter(ClusterNode::isUp)
-          .forEach(ClusterNode::dumpThreads);
-    }
+    cluster.dumpThreads();
     try {
       cluster.close();
     } catch (AssertionError | RuntimeException e) {

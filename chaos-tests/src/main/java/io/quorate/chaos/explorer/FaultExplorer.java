@@ -60,6 +60,7 @@ public final class FaultExplorer {
       run(plan, cluster, workloads, seed);
     } catch (IOException | RuntimeException | Error e) {
       var state = cluster.describe();
+      cluster.dumpThreads();
       try {
         cluster.close();
       } catch (RuntimeException | Error suppressed) {
