@@ -1,13 +1,12 @@
 package io.quorate.server.ratis;
 
-import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.Clusters;
 import io.quorate.chaos.cluster.Cluster;
 import java.time.Duration;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -23,6 +22,8 @@ class FailedTransferIT {
     var winner = RaftMember.of(cluster.followers().getLast());
     cluster.network().link(leader.name(), target.name()).hold();
     var transfer = leader.group().transferLeadership(target.group().self(), Duration.ofMinutes(5));
+    var division = leader.division();
+    var heldLock = transfer.handle((_, _) -> Thread.holdsLock(division));
 
     winner.awaitCaughtUpWith(leader);
     assertTrue(
@@ -30,7 +31,9 @@ class FailedTransferIT {
             .group()
             .electionControl()
             .start(leader.group().self(), leader.group().currentTerm()));
-    assertThrows(ExecutionException.class, () -> transfer.get(30, TimeUnit.SECONDS));
+    await().until(heldLock::isDone);
+    assertFalse(heldLock.join());
+    assertTrue(transfer.isCompletedExceptionally());
 
     cluster.network().heal();
     cluster.client().kv().put("key", "value");

@@ -7,6 +7,7 @@ import io.quorate.command.TermIndex;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.concurrent.FatalErrorHandler;
+import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.CommitPolicy;
 import io.quorate.server.raft.CommitPolicySelector;
@@ -25,7 +26,6 @@ import io.quorate.server.ratis.workaround.FollowerLog;
 import io.quorate.server.ratis.workaround.NextIndexBackoffFix;
 import io.quorate.server.ratis.workaround.PeerChannels;
 import io.quorate.server.ratis.workaround.UnverifiedCommitFix;
-import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.storage.state.ApplyScheduler;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.server.storage.state.StateMachineResources;
@@ -136,7 +136,11 @@ public final class RatisGroup implements Replicator, AutoCloseable {
         new LocalRaftMember(host, spec, requests, pending, events, registry, fullSync, selfCheck);
     this.admin =
         new RaftAdminClient(
-            host.server(), requests, failures, division::currentTerm, AsyncCalls.VIRTUAL_THREADS);
+            host.server(),
+            requests,
+            failures,
+            division::currentTerm,
+            task -> NodeThreads.platform().name("quorate-raft-admin").start(task));
     var appends =
         new DurableAppendInterceptor(
             FollowerLog.of(division::ratisDivision),
