@@ -197,28 +197,23 @@ public final class LeadershipTransfer {
     }
     // The new leader may be stopping too, which must not hold up a shutdown.
     Deadline confirmBy = trigger.equals("stop") ? deadline.atMost(MAX_TRANSFER_TIME) : deadline;
-    if (!BlockingWaits.until(
-        () -> replicator.leadership().term() > before.term() && hasLeader(), confirmBy)) {
+    // Wait until a leader is ready, if time allows, so that the caller's next request succeeds.
+    // The first winner may fail before that.
+    BlockingWaits.until(() -> hasReadyLeaderAfter(before.term()), confirmBy);
+    Leadership after = replicator.leadership();
+    if (after.term() <= before.term() || after.leader().isEmpty()) {
       throw RequestException.timeout(
           Outcome.UNKNOWN, action + ": this node stepped down, but no new leader is known yet");
     }
-    String leader = replicator.leadership().leader();
-    if (leader.equals(replicator.self())) {
-      // Only a ready leader can try another target.
-      BlockingWaits.until(() -> !replicator.isBecomingLeader(), confirmBy);
+    if (after.isLeader()) {
       throw RequestException.refused(
-          target.name()
-              + " did not win the election, and the leader was elected again; check the log of "
-              + target.name()
-              + ", or choose another node");
+          "%1$s did not take over, and the leader was elected again; check the log of %1$s, or choose another node"
+              .formatted(target.name()));
     }
-    // The transfer is complete. Wait until the new leader is ready, if time allows, so that the
-    // caller's next request succeeds.
-    BlockingWaits.until(() -> targets.isServing(leader), confirmBy);
     return LeaderChange.newBuilder()
-        .setLeader(membership.nameOf(leader))
+        .setLeader(membership.nameOf(after.leader()))
         .setPrevious(membership.nameOf(replicator.self()))
-        .setTerm(replicator.leadership().term())
+        .setTerm(after.term())
         .setDurationMs(Duration.ofNanos(System.nanoTime() - start).toMillis())
         .build();
   }
@@ -244,7 +239,10 @@ public final class LeadershipTransfer {
     }
   }
 
-  private boolean hasLeader() {
-    return !replicator.leadership().leader().isEmpty();
+  private boolean hasReadyLeaderAfter(long term) {
+    Leadership now = replicator.leadership();
+    return now.term() > term
+        && !now.leader().isEmpty()
+        && (now.isLeader() ? now.ready() : targets.isServing(now.leader()));
   }
 }

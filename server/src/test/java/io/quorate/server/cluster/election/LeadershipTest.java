@@ -41,6 +41,7 @@ class LeadershipTest {
   private final Map<String, Long> starts = new ConcurrentHashMap<>();
   private final List<LeadershipIntent> announced = new ArrayList<>();
   private final List<String> prepared = new CopyOnWriteArrayList<>();
+  private final Set<String> neverReady = ConcurrentHashMap.newKeySet();
   private final Set<String> frozen = ConcurrentHashMap.newKeySet();
   private final Map<String, String> statesAfterPreparation = new ConcurrentHashMap<>();
   private final FakeNetwork network = new FakeNetwork();
@@ -59,7 +60,7 @@ class LeadershipTest {
                           .setPriority(priorities.getOrDefault(id, 100))
                           .setAppliedIndex(raft.matchIndex(id))
                           .setRecentStartMs(starts.getOrDefault(id, 0L))
-                          .setLeaderReady(true)
+                          .setLeaderReady(!neverReady.contains(id))
                           .build())
                   : CompletableFuture.failedFuture(RequestException.unavailable("no response")));
   private final LeadershipTransfer leadershipTransfer =
@@ -196,8 +197,26 @@ class LeadershipTest {
     raft.failedTransfers.put("b", new FakeReplicator.FailedTransfer("a", transferTimedOut()));
     assertTrue(
         rejectionMessage(() -> leadershipTransfer.transferTo(peer("b"), "transfer", "", soon()))
-            .startsWith("b did not win the election"));
+            .startsWith("b did not take over"));
     assertEquals("c", leadershipTransfer.stepDown("step_down", "", soon()).getLeader());
+  }
+
+  @Test
+  void reportsTheSuccessorOfATargetThatFailsBeforeItIsReady() throws Exception {
+    neverReady.add("b");
+    var change =
+        new FutureTask<>(
+            () ->
+                leadershipTransfer.transferTo(
+                    peer("b"), "transfer", "", Deadline.after(Duration.ofMinutes(1))));
+    Thread caller = Thread.ofPlatform().start(change);
+    await()
+        .until(
+            () ->
+                raft.leadership().leader().equals("b")
+                    && caller.getState() == Thread.State.TIMED_WAITING);
+    raft.follow("c", 7);
+    assertEquals("c", change.get().getLeader());
   }
 
   @Test
