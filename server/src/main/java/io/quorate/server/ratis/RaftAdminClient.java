@@ -37,7 +37,7 @@ final class RaftAdminClient {
    * Creates the client.
    *
    * @param completions the executor that completes the returned futures. Ratis completes its own
-   *     under the member's lock, and deadlocks if a callback then submits another request.
+   *     under the member's lock, where a callback must not block.
    */
   RaftAdminClient(
       RaftServer server,
