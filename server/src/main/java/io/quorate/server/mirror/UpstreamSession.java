@@ -49,7 +49,8 @@ final class UpstreamSession {
   private static final Duration MIN_PROGRESS_INTERVAL = Duration.ofMillis(50);
   private static final Duration MAX_PROGRESS_INTERVAL = Duration.ofMillis(200);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
-  private static final String NO_LEADER = "the upstream has lost contact with the leader";
+  private static final String NO_CONFIRMATION =
+      "the upstream has lost contact with the leader, or the upstream or this mirror is overloaded";
 
   /** The time limit of a poll. It is long, because the reply waits behind any backlog. */
   private static final Duration POLL_TIMEOUT = Duration.ofSeconds(30);
@@ -72,7 +73,7 @@ final class UpstreamSession {
   /** The time until which the upstream counts as connected to a leader. */
   private volatile Deadline freshUntil = Deadline.after(STALE_AFTER);
 
-  private volatile String lastError = NO_LEADER;
+  private volatile String lastError = NO_CONFIRMATION;
 
   // Only the mirror's thread accesses the following fields.
   private TailEnd end = TailEnd.getDefaultInstance();
@@ -234,7 +235,7 @@ final class UpstreamSession {
       freshUntil = freshUntil.orLater(Deadline.after(STALE_AFTER.minus(age)));
       selector.onHealthy(address);
     }
-    lastError = NO_LEADER;
+    lastError = NO_CONFIRMATION;
     request.result().complete(point);
   }
 
