@@ -159,11 +159,11 @@ def first_minute(document):
     return plot
 
 
-def key_count(smallest, larger):
-    rows = list(dict.fromkeys(result["row"] for result in compared(larger)))
+def key_count(document):
+    results = compared(document)
+    rows = list(dict.fromkeys(result["row"] for result in results))
     if not rows:
         return None
-    results = compared(smallest) + compared(larger)
     plot, panels = figure("How does throughput change with the number of keys?", 3.8, columns=len(rows))
     for panel, row in zip(panels, rows):
         for side, label, color, marker in sides(results[0]["peer"]):
@@ -256,7 +256,7 @@ def soak(document):
 PLOTS = [
     ("throughput", "throughput", throughput),
     ("first-minute", "throughput", first_minute),
-    ("key-count", "throughput keys", key_count),
+    ("key-count", "keys", key_count),
     ("failover", "failover", failover),
     ("idle", "throughput", idle),
     ("primary-replica", "replication", primary_replica),
