@@ -252,7 +252,7 @@ def soak(document):
     return plot
 
 
-# The name of each plot, the names of the result files that it shows, and the function that draws it.
+# The name of each plot, the name of the result file that it shows, and the function that draws it.
 PLOTS = [
     ("throughput", "throughput", throughput),
     ("first-minute", "throughput", first_minute),
@@ -273,11 +273,11 @@ def main():
     options = parser.parse_args()
     plt.switch_backend("agg")
     plt.rcParams.update(STYLE)
-    for plot_name, results_names, draw in PLOTS:
-        sources = [options.results / f"{each}.json" for each in results_names.split()]
-        plot = draw(*(json.loads(each.read_text()) for each in sources)) if all(map(Path.exists, sources)) else None
+    for plot_name, results_name, draw in PLOTS:
+        source = options.results / f"{results_name}.json"
+        plot = draw(json.loads(source.read_text())) if source.exists() else None
         if plot is None:
-            print(f"skipped {plot_name}: no results in {' and '.join(map(str, sources))}")
+            print(f"skipped {plot_name}: no results in {source}")
             continue
         options.output.mkdir(parents=True, exist_ok=True)
         target = options.output / f"{plot_name}.svg"
