@@ -104,10 +104,13 @@ public final class LeadershipTransfer {
       try {
         return transferTo(target, others, trigger, requestedBy, deadline);
       } catch (RequestException e) {
-        if (deadline.isPast() || !replicator.leadership().ready()) {
-          throw e;
+        // An attempt with an unknown outcome may still take effect, whatever the later ones do.
+        if (failure.error().getOutcome() != Outcome.UNKNOWN) {
+          failure = e;
         }
-        failure = e;
+        if (deadline.isPast() || !replicator.leadership().ready()) {
+          break;
+        }
       }
     }
     throw failure;

@@ -256,6 +256,34 @@ class LeadershipTest {
   }
 
   @Test
+  void aRejectionDoesNotHideTheUnknownOutcomeOfAnEarlierAttempt() {
+    starts.put("b", 1000L);
+    raft.failedTransfers.put("c", new FakeReplicator.FailedTransfer("", transferTimedOut()));
+    raft.rejectingTargets.add("b");
+    var failure =
+        assertThrows(
+            RequestException.class, () -> leadershipTransfer.stepDown("step_down", "", soon()));
+    assertEquals(List.of("c", "b"), raft.transfers);
+    assertEquals(Outcome.UNKNOWN, failure.error().getOutcome());
+  }
+
+  @Test
+  void anAttemptThatTakesEffectLateIsNotReportedAsNotApplied() {
+    starts.put("b", 1000L);
+    raft.failedTransfers.put("c", new FakeReplicator.FailedTransfer("", transferTimedOut()));
+    LeadershipTransfer.Preparation electTheFirstTarget =
+        (target, _, _) -> {
+          if (target.id().equals("b")) {
+            raft.follow("c", 6);
+          }
+        };
+    var transfer = new LeadershipTransfer(raft, targets, electTheFirstTarget, announced::add);
+    var failure =
+        assertThrows(RequestException.class, () -> transfer.stepDown("step_down", "", soon()));
+    assertEquals(Outcome.UNKNOWN, failure.error().getOutcome());
+  }
+
+  @Test
   void writesAreNotPausedForATargetThatDoesNotPrepare() {
     frozen.add("c");
     assertEquals("b", leadershipTransfer.stepDown("stop", "", soon()).getLeader());
