@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.quorate.chaos.Clusters;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.raft.PeerAddress;
@@ -122,7 +123,10 @@ class AddedMemberIT {
     synchronized (leader.division()) {
       RoleAssignment.stepDown(leader.division());
     }
-    assertThrows(ExecutionException.class, () -> change.get(30, TimeUnit.SECONDS));
+    var failure = assertThrows(ExecutionException.class, () -> change.get(30, TimeUnit.SECONDS));
+    assertEquals(
+        Outcome.UNKNOWN,
+        assertInstanceOf(RequestException.class, failure.getCause()).error().getOutcome());
     link.release();
     var _ = group.electionControl().start(group.self(), group.currentTerm());
 

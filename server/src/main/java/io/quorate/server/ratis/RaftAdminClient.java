@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.server.RaftServer;
@@ -60,7 +61,8 @@ final class RaftAdminClient {
   CompletableFuture<Void> setConfiguration(
       Membership current, Collection<PeerAddress> voters, Collection<PeerAddress> learners) {
     return result(
-        () -> server.setConfigurationAsync(requests.setConfiguration(current, voters, learners)));
+        () -> server.setConfigurationAsync(requests.setConfiguration(current, voters, learners)),
+        failures::ofMembershipChange);
   }
 
   CompletableFuture<Void> transferLeadership(String target, Duration timeout) {
@@ -79,7 +81,8 @@ final class RaftAdminClient {
     // Ratis would replace a timeout of zero with its default.
     Duration timeout = Comparators.max(Duration.ofMillis(1), deadline.remaining());
     return result(
-            () -> server.transferLeadershipAsync(requests.transferLeadership(target, timeout)))
+            () -> server.transferLeadershipAsync(requests.transferLeadership(target, timeout)),
+            failures::ofAdmin)
         .exceptionallyCompose(
             failure -> {
               CompletableFuture<Void> failed = CompletableFuture.failedFuture(failure);
@@ -110,21 +113,21 @@ final class RaftAdminClient {
     CompletableFuture<RaftClientReply> start() throws IOException;
   }
 
-  private CompletableFuture<Void> result(Call call) {
+  private CompletableFuture<Void> result(
+      Call call, Function<Throwable, RequestException> translator) {
     try {
       return call.start()
           .handleAsync(
               (reply, failure) -> {
                 Throwable cause = failure != null ? failure : reply.getException();
                 if (cause != null) {
-                  throw failures.ofAdmin(cause);
+                  throw translator.apply(cause);
                 }
                 return null;
               },
               completions);
     } catch (IOException | RuntimeException e) {
-      RequestException failure = failures.ofAdmin(e);
-      return CompletableFuture.failedFuture(failure);
+      return CompletableFuture.failedFuture(translator.apply(e));
     }
   }
 }

@@ -61,7 +61,18 @@ final class RaftExceptionTranslator {
     };
   }
 
-  /** Translates the failure of a membership change or leadership transfer. */
+  /**
+   * Translates the failure of a membership change. Ratis also reports a missing leadership for a
+   * change that is already in the log, which the next leader may commit.
+   */
+  RequestException ofMembershipChange(Throwable failure) {
+    return unwrap(failure) instanceof NotLeaderException
+        ? RequestException.leadershipLost(
+            "this node lost its leadership during the membership change")
+        : ofAdmin(failure);
+  }
+
+  /** Translates the failure of an administrative request, such as a leadership transfer. */
   RequestException ofAdmin(Throwable failure) {
     Throwable cause = unwrap(failure);
     String message = describe(cause);

@@ -105,8 +105,8 @@ public final class MembershipChanger {
    * been removed.
    *
    * @throws RequestException {@code NOT_LEADER}; {@code UNAVAILABLE} while a joint configuration is
-   *     in effect; or {@code TIMEOUT}, with outcome {@code UNKNOWN} if the change was already
-   *     submitted
+   *     in effect; {@code LEADERSHIP_LOST}; or {@code TIMEOUT}, with outcome {@code UNKNOWN} if the
+   *     change was already submitted
    */
   public void change(
       String action, Deadline deadline, Function<Membership, Optional<Target>> decide) {
