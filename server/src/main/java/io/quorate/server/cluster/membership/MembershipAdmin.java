@@ -22,12 +22,16 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Implements the operator commands that add, promote, demote and remove members. They run on the
  * leader and block until the change completes or the deadline passes.
  */
 public final class MembershipAdmin {
+  private static final Logger LOG = LoggerFactory.getLogger(MembershipAdmin.class);
+
   private final Replicator replicator;
   private final MembershipChanger reconfiguration;
   private final MemberRegistrar registration;
@@ -274,11 +278,16 @@ public final class MembershipAdmin {
           }
           return Optional.of(target);
         });
-    BlockingWaits.result(
-        proposals.propose(new ForgetNode(peer.id(), true)),
-        deadline,
-        Outcome.UNKNOWN,
-        "unregistering " + peer.name());
+    try {
+      BlockingWaits.result(
+          proposals.propose(new ForgetNode(peer.id(), true)),
+          deadline,
+          Outcome.UNKNOWN,
+          "unregistering " + peer.name());
+    } catch (RequestException e) {
+      // The removal is committed, and the reconciler of any leader unregisters non-members.
+      LOG.info("{} was removed, and will be unregistered later: {}", peer.name(), e.getMessage());
+    }
     return reply(
         peer.name(),
         start,

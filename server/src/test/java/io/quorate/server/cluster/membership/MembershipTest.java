@@ -284,6 +284,15 @@ class MembershipTest {
   }
 
   @Test
+  void aCommittedRemovalSucceedsAlthoughLeadershipIsLostAfterward() {
+    raft.afterChange = () -> raft.follow("b", 6);
+    assertEquals(List.of("a", "b"), admin.remove(C, false, soon()).getVotersList());
+    raft.lead(7);
+    reconciler.tick();
+    assertTrue(registry.isRemoved("c"));
+  }
+
+  @Test
   void doesNotReadmitARemovedMember() {
     admin.remove(C, false, soon());
     assertTrue(registry.isRemoved("c"));
