@@ -24,6 +24,7 @@ import io.quorate.client.LockHolder;
 import io.quorate.client.LockLoss;
 import io.quorate.client.Locks;
 import io.quorate.client.Op;
+import io.quorate.client.Outcome;
 import io.quorate.client.PutOptions;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
@@ -165,6 +166,25 @@ class LocksIT {
     assertInstanceOf(QuorateException.class, failure.getCause());
     // Both leases expire.
     locks.acquire("crash").close();
+  }
+
+  @Test
+  void aCallThatCannotLeaveTheQueueHasAnUnknownOutcome() {
+    var cluster = clusters.start(singleNode());
+    var unreachable = cluster.node("n1");
+    var _ = unreachable.client().locks().withTtl(LONG).acquire("stuck");
+    var waiters = ScanOptions.prefix("stuck/.waiters/");
+    var other = QuorateClient.connect(unreachable.address());
+    var waiter = inBackground(() -> other.locks().withTtl(LONG).acquire("stuck"));
+    await().until(() -> unreachable.client().kv().scanPage(waiters).kvs().size() == 1);
+
+    cluster.stop("n1");
+    other.close();
+
+    var failure = assertThrows(CompletionException.class, waiter::join).getCause();
+    assertEquals(Outcome.UNKNOWN, assertInstanceOf(QuorateException.class, failure).outcome());
+    cluster.start("n1");
+    assertEquals(1, cluster.client().kv().scanPage(waiters).kvs().size());
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.quorate.client.internal;
 
 import com.google.protobuf.ByteString;
 import io.quorate.client.ErrorCode;
+import io.quorate.client.ErrorDetails;
 import io.quorate.client.Lease;
 import io.quorate.client.NotFoundException;
 import io.quorate.client.Outcome;
@@ -67,9 +68,29 @@ final class LockAcquisition {
     renewer = calls.keepAlive(calls.leases().grant(calls.ttl()));
     try {
       return retry();
+    } catch (QuorateException e) {
+      throw abandonLease() || e.outcome() != Outcome.NOT_APPLIED ? e : withUnknownOutcome(e);
     } finally {
       abandonLease();
     }
+  }
+
+  /** An earlier request may have queued the lease, which then keeps its place until it expires. */
+  private QuorateException withUnknownOutcome(QuorateException failure) {
+    return ErrorMapper.exception(
+        new ErrorDetails(
+            failure.code(),
+            Outcome.UNKNOWN,
+            failure.details().message()
+                + "; this call may hold or await lock "
+                + name
+                + " until its lease expires",
+            failure.retryable(),
+            failure.retryAfter(),
+            failure.node(),
+            failure.attempts(),
+            Optional.empty(),
+            failure));
   }
 
   private Optional<HeldLock> retry() {
@@ -103,10 +124,8 @@ final class LockAcquisition {
 
   private void checkRetryable(QuorateException failure) {
     if (Thread.currentThread().isInterrupted()) {
-      throw ErrorMapper.exception(
-          ErrorCode.CANCELLED,
-          abandonLease() ? Outcome.NOT_APPLIED : Outcome.UNKNOWN,
-          "interrupted while waiting for lock " + name);
+      throw ErrorMapper.notApplied(
+          ErrorCode.CANCELLED, "interrupted while waiting for lock " + name);
     }
     if (isOverdue() || !isTransient(failure) || calls.context().calls.isClosed()) {
       throw failure;
