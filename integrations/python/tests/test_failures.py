@@ -285,6 +285,23 @@ def test_a_waiter_outlasts_a_full_disk() -> None:
             client.lock("job").acquire()
 
 
+@pytest.mark.parametrize(
+    ("revocation", "outcome"),
+    [(httpx.Response(200, json={}), Outcome.NOT_APPLIED), (REFUSED, Outcome.UNKNOWN)],
+)
+def test_a_failed_waiter_reports_whether_it_has_left_the_queue(
+    revocation: Step, outcome: Outcome
+) -> None:
+    queued = httpx.Response(200, json={"acquired": False})
+    script = Script(LEASE, queued, error("PERMISSION_DENIED"), revocation)
+    with (
+        Client(A, transport=script, timeout=0.5) as client,
+        pytest.raises(quorate.PermissionDeniedError) as failure,
+    ):
+        client.lock("job").acquire()
+    assert failure.value.outcome is outcome
+
+
 def test_a_lock_asks_for_a_majority() -> None:
     script = Script(LEASE, ACQUIRED, FROZEN)
     with Client(A, transport=script) as client:

@@ -18,6 +18,7 @@ from .errors import (
     DiskFullError,
     LockLostError,
     NotFoundError,
+    Outcome,
     QuorateError,
     RolledBackError,
     UnavailableError,
@@ -154,11 +155,12 @@ class AsyncLock:
         deadline = time.monotonic() + timeout
         lease = None
         started = False
+        revoked = True
         try:
             while True:
                 try:
                     if lease is None or lease.lost:
-                        await _abandon(lease)
+                        revoked &= await _abandon(lease)
                         lease = None
                         lease = await AsyncLease._grant(self._calls, self._ttl, keep_alive=True)
                         started = True
@@ -183,6 +185,13 @@ class AsyncLock:
                     if lease is not None and isinstance(error, NotFoundError):
                         lease._lose("the lease has expired or was revoked")
                     await asyncio.sleep(0.05)
+        except QuorateError as error:
+            last, lease = lease, None
+            revoked &= await _abandon(last)
+            # An earlier request may have queued a lease, which keeps its place until it expires.
+            if not revoked and error.outcome is Outcome.NOT_APPLIED:
+                error.outcome = Outcome.UNKNOWN
+            raise
         finally:
             await _abandon(lease)
 
@@ -265,10 +274,12 @@ def _holder(kv: KeyValue | None) -> Holder | None:
     return None if kv is None or kv.lease is None else Holder(kv.value, kv.create_revision)
 
 
-async def _abandon(lease: AsyncLease | None) -> None:
-    """Revokes a lease if possible. Otherwise it expires, because it is no longer renewed."""
+async def _abandon(lease: AsyncLease | None) -> bool:
+    """Revokes a lease if possible. Returns False if it is left to expire instead."""
     if lease is not None:
         try:
             await lease._revoke_now()
         except QuorateError as error:
             _log.info("lease %d was not revoked and will expire: %s", lease.id, error)
+            return False
+    return True
