@@ -5,6 +5,7 @@ import io.quorate.command.Command;
 import io.quorate.command.Command.RecordElection;
 import io.quorate.command.Command.RegisterNode;
 import io.quorate.command.Results;
+import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.membership.MembershipChanger;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.Replicator;
@@ -16,6 +17,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An in-memory cluster registry that applies proposals immediately and records them in a list.
@@ -23,6 +25,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
  */
 public final class FakeRegistry implements ClusterRegistry, CommandProposer {
   public final List<Command> log = new CopyOnWriteArrayList<>();
+
+  /** If set, every proposal fails with it. */
+  public volatile @Nullable RequestException failure;
+
   private final Map<String, RegisterNode> nodes = new ConcurrentHashMap<>();
   private final Set<String> removed = ConcurrentHashMap.newKeySet();
   private final List<RecordElection> elections = new CopyOnWriteArrayList<>();
@@ -69,6 +75,10 @@ public final class FakeRegistry implements ClusterRegistry, CommandProposer {
     return CompletableFuture.supplyAsync(
         () -> {
           MembershipChanger.requireLeader(replicator);
+          RequestException rejection = failure;
+          if (rejection != null) {
+            throw rejection;
+          }
           log.add(command);
           switch (command) {
             case RegisterNode node -> nodes.put(node.id(), node);

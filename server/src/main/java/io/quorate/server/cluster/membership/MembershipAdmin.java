@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -101,11 +102,15 @@ public final class MembershipAdmin {
       }
       JoinService.checkReplacement(replicator, peer, health);
       reconciler.expect(PeerAddress.of(peer));
-      BlockingWaits.result(
-          registration.register(peer, role),
-          deadline,
-          Outcome.UNKNOWN,
-          "registering " + peer.getName());
+      try {
+        BlockingWaits.result(
+            registration.register(peer, role),
+            deadline,
+            Outcome.UNKNOWN,
+            "registering " + peer.getName());
+      } catch (RequestException e) {
+        throw incomplete(peer.getName() + " may still join, but its role was not recorded", e);
+      }
       if (!BlockingWaits.until(() -> !isNonMember(id), deadline)) {
         throw RequestException.timeout(
             Outcome.UNKNOWN,
@@ -117,6 +122,10 @@ public final class MembershipAdmin {
                     .map(reason -> "; last status: " + reason)
                     .orElse(""));
       }
+    } else if (role.equals("learner") && isVoter(id)) {
+      throw RequestException.refused(
+          "%1$s is a voter; to make it a learner, run `quorate node demote %1$s`"
+              .formatted(peer.getName()));
     } else if (!role.equals("witness")) {
       setIntendedRole(id, role, deadline);
     }
@@ -212,15 +221,19 @@ public final class MembershipAdmin {
     try {
       retryWhileRefused(() -> reconciler.promoteNow(id, deadline), deadline);
     } catch (RequestException e) {
-      if (e.error().getOutcome() != Outcome.NOT_APPLIED) {
-        throw e;
-      }
-      throw RequestException.of(
-          ErrorCode.UNAVAILABLE,
-          Outcome.UNKNOWN,
-          "%s is still a learner, and will be promoted to voter automatically: %s"
-              .formatted(replicator.membership().nameOf(id), e.error().getMessage()));
+      String name = replicator.membership().nameOf(id);
+      throw incomplete(
+          name + " is still a learner, and will be promoted to voter automatically", e);
     }
+  }
+
+  /** Returns the error for a step that failed after an earlier step of its command took effect. */
+  private static RequestException incomplete(String progress, RequestException failure) {
+    if (failure.error().getOutcome() != Outcome.NOT_APPLIED) {
+      return failure;
+    }
+    return RequestException.of(
+        ErrorCode.UNAVAILABLE, Outcome.UNKNOWN, progress + ": " + failure.error().getMessage());
   }
 
   private boolean awaitCaughtUp(String id, Deadline deadline) {
@@ -236,20 +249,27 @@ public final class MembershipAdmin {
     long start = System.nanoTime();
     MembershipChanger.requireLeader(replicator);
     registration.requireNotWitness(peer.id());
-    reconfiguration.change(
-        "demoting " + peer.name(),
-        deadline,
-        membership -> {
-          Optional<Target> target =
-              membership.voters().contains(peer.id())
-                  ? Optional.of(Target.without(membership, Set.of(peer.id())).plusLearner(peer))
-                  : Optional.empty();
-          target.ifPresent(demoted -> check(membership, demoted, force));
-          // Record the intended role first. Otherwise the background reconciler would promote the
-          // demoted peer to voter again.
-          setIntendedRole(peer.id(), "learner", deadline);
-          return target;
-        });
+    var recorded = new AtomicBoolean();
+    try {
+      reconfiguration.change(
+          "demoting " + peer.name(),
+          deadline,
+          membership -> {
+            Optional<Target> target =
+                membership.voters().contains(peer.id())
+                    ? Optional.of(Target.without(membership, Set.of(peer.id())).plusLearner(peer))
+                    : Optional.empty();
+            target.ifPresent(demoted -> check(membership, demoted, force));
+            // Record the intended role first. Otherwise the background reconciler would promote the
+            // demoted peer to voter again.
+            setIntendedRole(peer.id(), "learner", deadline);
+            recorded.set(true);
+            return target;
+          });
+    } catch (RequestException e) {
+      String progress = peer.name() + " is still a voter, but its intended role is now learner";
+      throw recorded.get() ? incomplete(progress, e) : e;
+    }
     return reply(peer.name(), start, peer.name() + " is a learner");
   }
 

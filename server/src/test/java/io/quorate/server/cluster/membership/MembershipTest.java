@@ -899,6 +899,32 @@ class MembershipTest {
   }
 
   @Test
+  void aDemotionThatHasRecordedTheRoleIsNotReportedAsNotApplied() {
+    raft.changeFailure = RequestException.unavailable("another change is in progress");
+    var failure = assertThrows(RequestException.class, () -> admin.demote(C, false, soon()));
+    assertEquals("learner", entry("c").intendedRole());
+    assertEquals(Outcome.UNKNOWN, failure.error().getOutcome());
+  }
+
+  @Test
+  void anAdditionThatContinuesInTheBackgroundIsNotReportedAsNotApplied() {
+    network.startNode(D, "group");
+    registry.failure = RequestException.overloaded(20, "the Raft log queue is full");
+    var failure = assertThrows(RequestException.class, () -> admin.add("d:0", "voter", soon()));
+    registry.failure = null;
+    reconciler.tick();
+    assertEquals(List.of("a b c | d"), raft.changes);
+    assertEquals(Outcome.UNKNOWN, failure.error().getOutcome());
+  }
+
+  @Test
+  void aVoterCannotBeAddedAsALearner() {
+    var failure = assertThrows(RequestException.class, () -> admin.add("c:0", "learner", soon()));
+    assertTrue(failure.error().getMessage().contains("quorate node demote c"), failure::getMessage);
+    assertEquals("voter", entry("c").intendedRole());
+  }
+
+  @Test
   void leaderCannotDemoteItself() {
     assertThrows(RequestException.class, () -> admin.demote(A, true, soon()));
     assertEquals("voter", entry("a").intendedRole());
