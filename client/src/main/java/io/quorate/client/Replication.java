@@ -206,7 +206,7 @@ public interface Replication {
    * @return the records that differ from the current state and were not written, each with the
    *     reason in {@link RolledBackRecord#status}
    * @throws QuorateException if the cluster or the node that has the rollback becomes unavailable;
-   *     some records may have been written
+   *     the outcome is unknown if some records may have been written
    */
   List<RolledBackRecord> replay(Rollback rollback);
 

@@ -4,17 +4,22 @@ import static io.quorate.e2e.replication.Replicas.awaitInSync;
 import static io.quorate.e2e.replication.Replicas.scanAll;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.Clusters;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.client.DataLoss;
+import io.quorate.client.Outcome;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
 import io.quorate.client.Rollback;
 import io.quorate.client.RolledBackKey;
+import io.quorate.client.RolledBackRecord;
 import io.quorate.client.WriteConcern;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -47,6 +52,7 @@ class RollbackReplayIT {
     var expected = Map.of("back", "0", "on", "3", "taken", "newer");
 
     cluster.start("n1");
+    assertInterruptedReplayHasUnknownOutcome(cluster, client, "n1");
     var skipped = replay(client, "n1");
     cluster.start("n2");
     var skippedFromShorterTail = replay(client, "n2");
@@ -80,18 +86,36 @@ class RollbackReplayIT {
     return revision;
   }
 
+  /** Stops the node that saved the rolled-back writes once one of them has been reapplied. */
+  private static void assertInterruptedReplayHasUnknownOutcome(
+      Cluster cluster, QuorateClient client, String node) {
+    var rollback = awaitRollback(client, node);
+    Consumer<RolledBackRecord> stopNode =
+        _ -> {
+          if (cluster.node(node).isRunning()) cluster.stop(node);
+        };
+    var failure =
+        assertThrows(
+            QuorateException.class, () -> client.replication().replay(rollback, false, stopNode));
+    assertEquals(Outcome.UNKNOWN, failure.outcome());
+    cluster.start(node);
+  }
+
+  private static Rollback awaitRollback(QuorateClient client, String node) {
+    var replication = client.replication();
+    return await()
+        .until(
+            () -> replication.rollbacks().stream().filter(r -> r.node().equals(node)).toList(),
+            found -> !found.isEmpty())
+        .getFirst();
+  }
+
   /**
    * Reapplies the rolled-back writes that the given node saved, and returns the keys of the writes
    * that the cluster skipped.
    */
   private static List<String> replay(QuorateClient client, String node) {
-    var replication = client.replication();
-    var rollback =
-        await()
-            .until(
-                () -> replication.rollbacks().stream().filter(r -> r.node().equals(node)).toList(),
-                found -> !found.isEmpty());
-    return replication.replay(rollback.getFirst()).stream()
+    return client.replication().replay(awaitRollback(client, node)).stream()
         .map(skipped -> ((RolledBackKey) skipped).key().utf8())
         .toList();
   }

@@ -2,6 +2,7 @@ package io.quorate.cli.data;
 
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.PluralFormatter;
+import io.quorate.client.Outcome;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReplayStatus;
@@ -54,6 +55,7 @@ final class RollbackReplayCommand extends RollbackSubcommand {
   private final List<String> errors = new ArrayList<>();
   private long written;
   private long collections;
+  private boolean outcomeUnknown;
 
   record Result(long written, Records skipped, long collections, List<String> errors) {}
 
@@ -69,7 +71,7 @@ final class RollbackReplayCommand extends RollbackSubcommand {
     } else {
       printResult();
     }
-    if (!errors.isEmpty()) return ExitCode.FAILED;
+    if (!errors.isEmpty()) return outcomeUnknown ? ExitCode.UNKNOWN : ExitCode.FAILED;
     return skipped.isEmpty() && collections == 0 ? ExitCode.OK : ExitCode.REFUSED;
   }
 
@@ -82,9 +84,10 @@ final class RollbackReplayCommand extends RollbackSubcommand {
         skipped.addAll(client.replication().replay(rollback, allowUnverified, _ -> written++));
         collections += epochs.add(rollback.name()) ? rollback.collections() : 0;
       } catch (QuorateException | IllegalArgumentException e) {
-        errors.add(
-            "Replay of %s from %s did not finish and can be retried: %s"
-                .formatted(rollback.name(), rollback.node(), e.getMessage()));
+        addError(
+            "Replay of %s from %s did not finish and can be retried"
+                .formatted(rollback.name(), rollback.node()),
+            e);
       }
     }
   }
@@ -113,9 +116,14 @@ final class RollbackReplayCommand extends RollbackSubcommand {
         client.replication().replay(record);
         written++;
       } catch (QuorateException | IllegalArgumentException e) {
-        errors.add("Replay of %s failed: %s".formatted(name(record), e.getMessage()));
+        addError("Replay of %s did not finish".formatted(name(record)), e);
       }
     }
+  }
+
+  private void addError(String summary, RuntimeException failure) {
+    errors.add(summary + ": " + failure.getMessage());
+    outcomeUnknown |= failure instanceof QuorateException e && e.outcome() != Outcome.NOT_APPLIED;
   }
 
   private void printResult() {

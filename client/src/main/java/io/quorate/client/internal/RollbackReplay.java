@@ -94,6 +94,8 @@ final class RollbackReplay {
    */
   private boolean hasGap;
 
+  private boolean hasWritten;
+
   /**
    * The last revision at which the rolled-back history and the cluster's history agree. A value
    * with a higher revision was written after the rollback.
@@ -170,21 +172,27 @@ final class RollbackReplay {
    */
   List<RolledBackRecord> replay(boolean allowUnverified, Consumer<RolledBackRecord> onWritten) {
     var skipped = new ArrayList<RolledBackRecord>();
-    forEachRecord(
-        record -> {
-          var result = replay(record, allowUnverified);
-          if (result.status() == ReplayStatus.READY) {
-            onWritten.accept(result);
-          } else if (result.status() != ReplayStatus.NOT_NEEDED) {
-            skipped.add(result);
-          }
-          if (writes.size() == WRITES_PER_REPORT) {
-            files.addReplayWrites(writes);
-            writes.clear();
-          }
-        });
-    files.addReplayWrites(writes);
-    files.markReplayed();
+    try {
+      forEachRecord(
+          record -> {
+            var result = replay(record, allowUnverified);
+            if (result.status() == ReplayStatus.READY) {
+              onWritten.accept(result);
+            } else if (result.status() != ReplayStatus.NOT_NEEDED) {
+              skipped.add(result);
+            }
+            if (writes.size() == WRITES_PER_REPORT) {
+              files.addReplayWrites(writes);
+              writes.clear();
+            }
+          });
+      files.addReplayWrites(writes);
+      files.markReplayed();
+    } catch (QuorateException e) {
+      throw hasWritten
+          ? KvCalls.incomplete("some records had been replayed before the call failed", e)
+          : e;
+    }
     return skipped;
   }
 
@@ -202,6 +210,7 @@ final class RollbackReplay {
         var unchanged = revision(lost).equalTo(compared.revision);
         var written = write(record, Transaction.when(unchanged).then(operation(lost)));
         if (written.isPresent()) {
+          hasWritten = true;
           writes.add(record.getOrigin().toBuilder().setRequest(written.get()).build());
           return with(lost, ReplayStatus.READY, "");
         }
