@@ -8,6 +8,7 @@ import io.quorate.client.Document;
 import io.quorate.client.DocumentCollection;
 import io.quorate.client.ErrorCode;
 import io.quorate.client.NotFoundException;
+import io.quorate.client.Outcome;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.QuorateException;
 import io.quorate.client.TooLargeException;
@@ -62,6 +63,9 @@ final class DocumentImporter {
   private long imported;
   private long replaced;
   private boolean writeFailed;
+
+  /** Whether a part of a batch may have been written, which {@link #imported} does not count. */
+  private boolean partlyWritten;
 
   /** False if the collection was dropped, or if the first batch conflicts with other data. */
   private boolean resumable = true;
@@ -183,7 +187,8 @@ final class DocumentImporter {
     } catch (QuorateException e) {
       writeFailed = true;
       resumable = !(e instanceof NotFoundException);
-      throw CommandFailure.ofBatch(e, imported > 0, inFlight.stream().map(PendingWrite::written));
+      throw CommandFailure.ofBatch(
+          e, imported > 0 || partlyWritten, inFlight.stream().map(PendingWrite::written));
     }
     progress.accept(imported);
   }
@@ -194,6 +199,8 @@ final class DocumentImporter {
       imported += write.documents().size();
     } catch (QuorateException | IllegalArgumentException e) {
       if (!isInvalid(e)) throw e;
+      partlyWritten |=
+          e instanceof QuorateException split && split.outcome() != Outcome.NOT_APPLIED;
       writeSeparately(write);
     }
   }
@@ -256,8 +263,10 @@ final class DocumentImporter {
       }
     }
     var missing = List.copyOf(byId.values());
+    if (missing.isEmpty()) return;
     try {
-      if (!missing.isEmpty()) target.insert(missing);
+      target.insert(missing);
+      partlyWritten = true;
     } catch (PreconditionFailedException e) {
       // Another client has inserted one of them since the read.
       insertMissing(missing);

@@ -10,6 +10,9 @@ import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.FakeCluster;
 import io.quorate.cli.JsonDocument;
+import io.quorate.proto.v1.Error;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Outcome;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -22,6 +25,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
@@ -107,6 +112,28 @@ class DocImportCommandTest {
     runOk("import", file, "--vector-column", "embedding", "--id-column", "key");
     assertContains("{'id':'b','metadata':{},'vector':[3.0,4.0],'version':1}", all());
     assertContains("2 documents have no vector", runOk("import", file, "--allow-missing-vectors"));
+  }
+
+  @Test
+  void aPartlyWrittenFirstBatchIsNotReportedAsNotApplied() {
+    usePlainCollection();
+    var accepted = new AtomicBoolean();
+    cluster.failWith(
+        request -> {
+          var documents = request.getWrite().getOperation().getPutDocuments().getDocumentsCount();
+          if (documents == 0 || (documents == 1 && !accepted.getAndSet(true))) {
+            return Optional.empty();
+          }
+          var code = documents == 1 ? ErrorCode.DISK_FULL : ErrorCode.TOO_LARGE;
+          return Optional.of(
+              Error.newBuilder().setCode(code).setOutcome(Outcome.NOT_APPLIED).build());
+        });
+    try {
+      importLines(ExitCode.UNKNOWN, "{'metadata':{'n':1}}\n{'metadata':{'n':2}}");
+    } finally {
+      cluster.failWith(_ -> Optional.empty());
+    }
+    assertContains("'n':1", all());
   }
 
   @Test
