@@ -113,6 +113,7 @@ public final class CommandFailure extends RuntimeException {
       case REFUSED -> refused(message);
       case UNHEALTHY -> of(ExitCode.UNHEALTHY, "TIMEOUT", message);
       case NOT_READY -> of(ExitCode.UNKNOWN, "TIMEOUT", message);
+      case INCOMPLETE -> of(ExitCode.UNKNOWN, "FAILED", message);
     };
   }
 

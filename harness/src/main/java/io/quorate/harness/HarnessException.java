@@ -15,7 +15,9 @@ public final class HarnessException extends IllegalStateException {
     /** The cluster did not accept writes in time, and nothing was changed. */
     UNHEALTHY,
     /** A node was started but did not become ready in time. It is still running. */
-    NOT_READY
+    NOT_READY,
+    /** The operation failed after some of its steps may have taken effect. */
+    INCOMPLETE
   }
 
   private final Kind kind;

@@ -59,7 +59,7 @@ class RestartCommandIT {
 
     var others = List.of(cluster().node("n1"), cluster().node("n3"));
     Files.writeString(cluster().node("n2").config(), "unknown_setting: 1\n");
-    var failed = quorate.run("restart", "n2").expect(ExitCode.FAILED);
+    var failed = quorate.run("restart", "n2").expect(ExitCode.UNKNOWN);
     assertTrue(failed.err().contains("n2 is stopped; start it with"), failed::toString);
 
     var refused = quorate.run("restart").expect(ExitCode.REFUSED);

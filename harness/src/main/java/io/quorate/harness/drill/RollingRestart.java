@@ -66,10 +66,11 @@ public final class RollingRestart {
     try {
       while (!pending.isEmpty()) results.accept(restartNext(), "restarted");
     } catch (CleanupStack.DrillInterruptedException e) {
-      throw HarnessException.failed("the restart was interrupted");
+      throw new HarnessException(Kind.INCOMPLETE, "the restart was interrupted");
     } catch (HarnessException | QuorateException | IOException e) {
-      var kind = e instanceof HarnessException failure ? failure.kind() : Kind.FAILED;
-      throw new HarnessException(kind, e.getMessage() + "\n" + advice());
+      var notReady = e instanceof HarnessException failure && failure.kind() == Kind.NOT_READY;
+      throw new HarnessException(
+          notReady ? Kind.NOT_READY : Kind.INCOMPLETE, e.getMessage() + "\n" + advice());
     } finally {
       DrillRun.removeHook(hook);
     }
