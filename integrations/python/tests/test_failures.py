@@ -275,6 +275,13 @@ LEASE = httpx.Response(201, json={"id": "5", "ttl_ms": 60000, "remaining_ms": 60
 ACQUIRED = httpx.Response(200, json={"acquired": True, "fencing_token": "9"})
 
 
+def test_a_granted_lease_is_not_reported_as_not_applied() -> None:
+    script = Script(LEASE, error("PERMISSION_DENIED"))
+    with Client(A, transport=script) as client, pytest.raises(quorate.QuorateError) as failure:
+        client.with_options(idempotency_key="grant").grant_lease(60)
+    assert failure.value.outcome is Outcome.UNKNOWN
+
+
 def test_a_waiter_outlasts_a_full_disk() -> None:
     script = Script(LEASE, error("DISK_FULL"), ACQUIRED, FROZEN)
     with Client(A, transport=script) as client:

@@ -492,6 +492,25 @@ def test_a_batch_that_may_have_been_applied_is_not_split(monkeypatch: pytest.Mon
     assert transaction.call_count == 1
 
 
+@pytest.mark.parametrize(("pairs", "split"), [(501, False), (2, True)])
+def test_a_partial_put_has_an_unknown_outcome(
+    monkeypatch: pytest.MonkeyPatch, pairs: int, split: bool
+) -> None:
+    steps = [*[quorate.TooLargeError("")] * split, None, quorate.UnavailableError("")]
+    monkeypatch.setattr(Client, "transaction", Mock(side_effect=steps))
+    with Client("http://unused:7402") as client, pytest.raises(quorate.UnavailableError) as failure:
+        QuorateKVStore(client, "p/").put_all([(str(key), {}) for key in range(pairs)])
+    assert failure.value.outcome is quorate.Outcome.UNKNOWN
+
+
+def test_a_partial_delete_has_an_unknown_outcome(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Client, "get_collection", Mock(return_value=None))
+    monkeypatch.setattr(Client, "delete_where", Mock(side_effect=[1, quorate.UnavailableError("")]))
+    with Client("http://unused:7402") as client, pytest.raises(quorate.UnavailableError) as failure:
+        QuorateVectorStore(client, "nodes").delete("a")
+    assert failure.value.outcome is quorate.Outcome.UNKNOWN
+
+
 def test_a_language_enables_stemming(client: Client, name: str) -> None:
     store = QuorateVectorStore(client, name, language="english")
     store.add([node("cats")])

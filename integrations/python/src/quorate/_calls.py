@@ -2,7 +2,8 @@
 
 import inspect
 import uuid
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from typing import ClassVar, TypeVar
 
@@ -119,6 +120,19 @@ class Calls:
             deleted += int(result["deleted"])
             if not result.get("more"):
                 return deleted
+
+
+@contextmanager
+def later_step(after_write: bool = True) -> Iterator[None]:
+    """Reports a failure as unknown if an earlier step of the same call has written something."""
+    try:
+        yield
+    except BaseException as failure:
+        error = QuorateError.find(failure)
+        if after_write and error and error.outcome is Outcome.NOT_APPLIED:
+            error.message += " (the call is incomplete)"
+            error.outcome = Outcome.UNKNOWN
+        raise
 
 
 def deletion(result: Json) -> Json:

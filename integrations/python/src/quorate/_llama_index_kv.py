@@ -7,6 +7,7 @@ from urllib.parse import quote
 
 from llama_index.core.storage.kvstore.types import DEFAULT_COLLECTION, BaseKVStore
 
+from ._calls import later_step
 from ._metadata import to_json
 from ._schema import MAX_VALUE_BYTES, check_limit
 from ._transport import Json
@@ -46,17 +47,22 @@ class QuorateKVStore(BaseKVStore):
     ) -> None:
         """Validates all pairs, and writes them in large transactions regardless of `batch_size`."""
         encoded = {self._key(collection, key): _encode(key, value) for key, value in kv_pairs}
-        batch: list[Op] = []
+        batches: list[list[Op]] = []
         size = 0
         for key, value in encoded.items():
             added = len(key) + len(value)
-            if batch and (len(batch) == _PUTS_PER_TRANSACTION or size + added > MAX_VALUE_BYTES):
-                self._write(batch)
-                batch, size = [], 0
-            batch.append(Op.put(key, value))
+            if (
+                not batches
+                or len(batches[-1]) == _PUTS_PER_TRANSACTION
+                or size + added > MAX_VALUE_BYTES
+            ):
+                batches.append([])
+                size = 0
+            batches[-1].append(Op.put(key, value))
             size += added
-        if batch:
-            self._write(batch)
+        for number, batch in enumerate(batches):
+            with later_step(number > 0):
+                self._write(batch)
 
     def _write(self, batch: list[Op]) -> None:
         try:
@@ -66,7 +72,8 @@ class QuorateKVStore(BaseKVStore):
             if len(batch) == 1 or error.outcome is not Outcome.NOT_APPLIED:
                 raise
             self._write(batch[: len(batch) // 2])
-            self._write(batch[len(batch) // 2 :])
+            with later_step():
+                self._write(batch[len(batch) // 2 :])
 
     def get(self, key: str, collection: str = DEFAULT_COLLECTION) -> Json | None:
         found = self._client.get(self._key(collection, key))

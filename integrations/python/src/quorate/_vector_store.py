@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 from typing import Any
 
+from ._calls import later_step
 from ._documents import Filter
 from ._metadata import well_formed
 from ._schema import MAX_INDEXES, Schema, check_limit
@@ -112,9 +113,12 @@ class TextCollection:
             if not isinstance(error.__cause__, NotFoundError):
                 raise
 
-    def delete_where(self, filter: Filter) -> None:
-        with suppress(NotFoundError):
-            self.client.delete_where(self._name, filter)
+    def delete_where(self, *filters: Filter) -> None:
+        """Deletes the documents that match any of the filters."""
+        deleted = 0
+        for filter in filters:
+            with later_step(deleted > 0), suppress(NotFoundError):
+                deleted += self.client.delete_where(self._name, filter)
 
     def clear(self) -> None:
         self.delete_where({"$or": [{self.text_field: {"$exists": b}} for b in (True, False)]})

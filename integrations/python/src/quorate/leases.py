@@ -9,7 +9,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Self
 
-from ._calls import Calls
+from ._calls import Calls, later_step
 from ._json import millis
 from ._transport import Kind, Request
 from .errors import NotFoundError, QuorateError
@@ -54,7 +54,8 @@ class AsyncLease:
         lease = cls(calls, info, sent)
         if lease.remaining < ttl / 2 or calls.idempotency_key is not None:
             # The grant was slow or may be a replay, so its time says little about the expiry.
-            await lease.renew()
+            with later_step():
+                await lease.renew()
         if keep_alive:
             lease._renewer = calls.transport.spawn(lease._keep_alive())
             lease._renewer.add_done_callback(lease._on_renewer_done)

@@ -144,8 +144,7 @@ class QuorateVectorStore(BasePydanticVectorStore):
     def delete(self, ref_doc_id: str, **delete_kwargs: Any) -> None:
         """Deletes the nodes of a source document."""
         options(delete_kwargs, [])
-        for filter in _source_filters(ref_doc_id):
-            self._collection.delete_where(filter)
+        self._collection.delete_where(*_source_filters(ref_doc_id))
 
     def delete_nodes(
         self,
@@ -156,8 +155,7 @@ class QuorateVectorStore(BasePydanticVectorStore):
         """Deletes the nodes that meet both restrictions, at least one of which is required."""
         options(delete_kwargs, [])
         if filter := convert(filters):
-            for part in _restrict(filter, node_ids):
-                self._collection.delete_where(part)
+            self._collection.delete_where(*_restrict(filter, node_ids))
         elif node_ids is not None:
             self._collection.delete(node_ids)
         else:
