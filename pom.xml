@@ -44,7 +44,7 @@
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <project.build.outputTimestamp>2027-01-03T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2027-01-04T00:00:00Z</project.build.outputTimestamp>
     <!-- The severity of Error Prone's DefaultLocale check, which the state machine turns on. -->
     <default.locale.check>OFF</default.locale.check>
     <!-- The modules that support Java 17 override this. -->
