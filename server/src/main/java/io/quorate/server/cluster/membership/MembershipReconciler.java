@@ -107,8 +107,8 @@ public final class MembershipReconciler implements AutoCloseable {
   }
 
   /**
-   * Schedules a new peer to be added to the Raft configuration as a learner once the peer has
-   * started.
+   * Schedules a new peer to be added to the Raft configuration as a learner once the peer has been
+   * registered and has started. Until then, its registration is not removed.
    */
   void expect(PeerAddress peer) {
     expected.put(peer.id(), new Expected(peer, Deadline.after(JOIN_TIMEOUT)));
@@ -199,7 +199,9 @@ public final class MembershipReconciler implements AutoCloseable {
     expected.values().removeIf(entry -> entry.until().isPast());
     for (Expected entry : List.copyOf(expected.values())) {
       PeerAddress peer = entry.peer();
-      if (isNonMember(peer) && backoff.mayTry(peer.id())) {
+      if (isNonMember(peer)
+          && registration.entry(peer.id()).isPresent()
+          && backoff.mayTry(peer.id())) {
         add(peer);
       }
       if (!isNonMember(peer)) {
