@@ -280,7 +280,14 @@ public final class ClusterAdmin implements ClusterApi {
               if (action.equals("promote") || !isSelf(find(request.getNode()))) {
                 return localCall.apply(deadline);
               }
-              leadershipTransfer.stepDown(action, requestedBy, deadline);
+              try {
+                leadershipTransfer.stepDown(action, requestedBy, deadline);
+              } catch (RequestException e) {
+                // A transfer that timed out may have taken effect since.
+                if (replicator.leadership().isLeader() || deadline.isPast()) {
+                  throw e;
+                }
+              }
               BlockingWaits.until(() -> !replicator.leadership().leader().isEmpty(), deadline);
               return forwarder.forwardTo(
                   forwarder.leaderAddress(),

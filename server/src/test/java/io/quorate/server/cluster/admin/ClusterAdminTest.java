@@ -16,6 +16,7 @@ import io.quorate.proto.v1.LeaderChange;
 import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.NodeRequest;
 import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.RollbackReply;
 import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.proto.v1.ScrubReport;
@@ -67,6 +68,7 @@ class ClusterAdminTest {
       new FakeReplicator("a").voters("a", "b", "c").caughtUp("b", "c");
   private final List<String> forwarded = new ArrayList<>();
   private final List<LeadershipIntent> intents = new ArrayList<>();
+  private Runnable beforeTransfer = () -> {};
   private final ClusterAdmin admin = createAdmin();
 
   private ClusterAdmin createAdmin() {
@@ -82,7 +84,7 @@ class ClusterAdminTest {
         new LeadershipTransfer(
             raft,
             new LeadershipTransferTargets(raft, health, probe),
-            (_, _, _) -> {},
+            (_, _, _) -> beforeTransfer.run(),
             intents::add);
     MembershipChanger reconfiguration = new MembershipChanger(raft);
     MemberRegistrar registration =
@@ -314,6 +316,18 @@ class ClusterAdminTest {
         "alice", intents.getFirst().getRequestedBy(), "the announcement names the requester");
     assertEquals(List.of("remove a to " + raft.transfers.getFirst() + ":0"), forwarded);
     assertEquals(List.of(), raft.changes);
+  }
+
+  @Test
+  void leaderForwardsItsOwnRemovalAfterATransferThatTakesEffectLate() {
+    raft.lead(5);
+    var timeout = RequestException.timeout(Outcome.UNKNOWN, "the transfer timed out");
+    for (String target : List.of("b", "c")) {
+      raft.failedTransfers.put(target, new FakeReplicator.FailedTransfer("", timeout));
+    }
+    beforeTransfer = () -> raft.transfers.forEach(earlier -> raft.follow(earlier, 6));
+    admin.removeNode(node("a"), CALL).join();
+    assertEquals(List.of("remove a to " + raft.transfers.getFirst() + ":0"), forwarded);
   }
 
   @Test
