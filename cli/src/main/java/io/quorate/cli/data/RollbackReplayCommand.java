@@ -71,7 +71,8 @@ final class RollbackReplayCommand extends RollbackSubcommand {
     } else {
       printResult();
     }
-    if (!errors.isEmpty()) return outcomeUnknown ? ExitCode.UNKNOWN : ExitCode.FAILED;
+    if (!errors.isEmpty())
+      return written > 0 || outcomeUnknown ? ExitCode.UNKNOWN : ExitCode.FAILED;
     return skipped.isEmpty() && collections == 0 ? ExitCode.OK : ExitCode.REFUSED;
   }
 
