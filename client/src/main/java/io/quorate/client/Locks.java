@@ -23,7 +23,7 @@ import java.util.Optional;
  * concern is. A name has 1 to 1,024 bytes, and must not contain the path segment {@code .waiters}.
  *
  * <p>If a method throws or returns no lock, it has left the queue. If the cluster was unreachable
- * at that time, its place expires with its lease, and the outcome of an exception is unknown.
+ * at that time, its place expires with its lease, and an exception's outcome is {@code UNKNOWN}.
  *
  * <p>Instances are immutable and thread-safe. Methods that contact the cluster throw {@link
  * QuorateException} if they fail or time out.

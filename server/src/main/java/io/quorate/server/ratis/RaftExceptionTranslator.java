@@ -62,8 +62,8 @@ final class RaftExceptionTranslator {
   }
 
   /**
-   * Translates the failure of a membership change. Ratis also reports a missing leadership for a
-   * change that is already in the log, which the next leader may commit.
+   * Translates the failure of a membership change. Ratis also throws {@code NotLeaderException} for
+   * a change that is already in the log, which the next leader may commit.
    */
   RequestException ofMembershipChange(Throwable failure) {
     return unwrap(failure) instanceof NotLeaderException
