@@ -102,11 +102,15 @@ public final class MembershipAdmin {
       }
       JoinService.checkReplacement(replicator, peer, health);
       reconciler.expect(PeerAddress.of(peer));
-      BlockingWaits.result(
-          registration.register(peer, role),
-          deadline,
-          Outcome.UNKNOWN,
-          "registering " + peer.getName());
+      try {
+        BlockingWaits.result(
+            registration.register(peer, role),
+            deadline,
+            Outcome.UNKNOWN,
+            "registering " + peer.getName());
+      } catch (RequestException e) {
+        throw incomplete(peer.getName() + " may still join, but its role was not recorded", e);
+      }
       if (!BlockingWaits.until(() -> !isNonMember(id), deadline)) {
         throw RequestException.timeout(
             Outcome.UNKNOWN,

@@ -107,8 +107,9 @@ public final class MembershipReconciler implements AutoCloseable {
   }
 
   /**
-   * Schedules a new peer to be added to the Raft configuration as a learner once the peer has been
-   * registered and has started. Until then, its registration is not removed.
+   * Schedules a new peer to be added to the Raft configuration as a learner once the peer has
+   * started. This does not wait for its registration, which cannot be applied while a write that
+   * needs this peer for its quorum blocks the state machine.
    */
   void expect(PeerAddress peer) {
     expected.put(peer.id(), new Expected(peer, Deadline.after(JOIN_TIMEOUT)));
@@ -199,9 +200,7 @@ public final class MembershipReconciler implements AutoCloseable {
     expected.values().removeIf(entry -> entry.until().isPast());
     for (Expected entry : List.copyOf(expected.values())) {
       PeerAddress peer = entry.peer();
-      if (isNonMember(peer)
-          && registration.entry(peer.id()).isPresent()
-          && backoff.mayTry(peer.id())) {
+      if (isNonMember(peer) && backoff.mayTry(peer.id())) {
         add(peer);
       }
       if (!isNonMember(peer)) {

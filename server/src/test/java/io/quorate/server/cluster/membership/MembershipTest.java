@@ -907,14 +907,14 @@ class MembershipTest {
   }
 
   @Test
-  void aNodeWhoseRegistrationWasRejectedIsNotAdded() {
+  void anAdditionThatContinuesInTheBackgroundIsNotReportedAsNotApplied() {
     network.startNode(D, "group");
     registry.failure = RequestException.overloaded(20, "the Raft log queue is full");
     var failure = assertThrows(RequestException.class, () -> admin.add("d:0", "voter", soon()));
     registry.failure = null;
     reconciler.tick();
-    assertEquals(List.of(), raft.changes);
-    assertEquals(Outcome.NOT_APPLIED, failure.error().getOutcome());
+    assertEquals(List.of("a b c | d"), raft.changes);
+    assertEquals(Outcome.UNKNOWN, failure.error().getOutcome());
   }
 
   @Test
