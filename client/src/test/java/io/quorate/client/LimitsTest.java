@@ -106,20 +106,44 @@ class LimitsTest {
     assertEquals(true, restored.get());
   }
 
-  /**
-   * A call cancelled before it was sent is reported as not applied, so it must not be sent later.
-   */
+  /** The session opens while an action that depends on the canceled future is still running. */
   @Test
   void callCancelledWhileWaitingForASessionIsNeverSent() {
     cluster.script((node, request) -> Reaction.error(io.quorate.proto.v1.ErrorCode.UNAVAILABLE));
-    var kv = client.kv().async();
-    var cancelled = kv.put("a", "1");
+    var cancelled = client.kv().async().put("a", "1");
+    var kept =
+        cancelled.handle(
+            (result, failure) -> {
+              cluster.script((node, request) -> Reaction.SERVE);
+              return client.kv().put("b", "1");
+            });
     await().until(() -> !cluster.node(1).received().isEmpty());
     assertTrue(cancelled.cancel(true));
-    var kept = kv.put("b", "1");
-    cluster.script((node, request) -> Reaction.SERVE);
     assertEquals(1, kept.join().write().operationId().sequence());
     assertEquals(1, cluster.applied().size());
+  }
+
+  @Test
+  void callCancelledWhileQueuedOnAConnectionIsNeverSent() {
+    // With this executor, dependent actions run on the event loop, which fixes the order of events.
+    try (var direct = cluster.client().callbackExecutor(Runnable::run).build()) {
+      var kv = direct.kv().async();
+      var respond = new CompletableFuture<Reaction>();
+      cluster.script((node, request) -> respond.join());
+      var cancellation =
+          kv.put("opens", "the session")
+              .thenCompose(
+                  opened -> {
+                    var queued = kv.put("a", "1");
+                    // This read times out after the write has been queued, and before it is sent.
+                    var read = kv.withTimeout(Duration.ofNanos(1)).get("a");
+                    return read.handle((result, failure) -> queued.cancel(true));
+                  });
+      respond.complete(Reaction.SERVE);
+      assertTrue(cancellation.join());
+      var unused = direct.kv().put("b", "1");
+      assertFalse(direct.kv().get("a").found());
+    }
   }
 
   @Test

@@ -135,7 +135,7 @@ final class CallDispatcher implements Connection.Events {
       // The caller is about to receive this exception, so cancel the call that was just queued.
       // Otherwise, the event loop would still send the request even though the caller saw a
       // failure.
-      var unused = scope.cancel();
+      scope.cancel();
       drainScheduled.set(false);
       throw e;
     }
@@ -143,13 +143,15 @@ final class CallDispatcher implements Connection.Events {
 
   /**
    * Fails the request in progress for an API call with {@link
-   * io.quorate.client.CancelledException}. May be called from any thread.
+   * io.quorate.client.CancelledException}. The event loop stops sending the call's requests at
+   * once, even if it handles other events before it fails the call. May be called from any thread.
    */
   void cancel(CallScope scope) {
+    scope.cancel();
     var unused =
         loop.tryExecute(
             () -> {
-              var call = scope.cancel();
+              var call = scope.current();
               if (call != null && outstanding.contains(call)) {
                 fail(call, CallFailure.cancelled(call));
               }
@@ -254,6 +256,10 @@ final class CallDispatcher implements Connection.Events {
    */
   void attempt(Call call) {
     if (call.done) {
+      return;
+    }
+    if (call.scope.isCancelled()) {
+      fail(call, CallFailure.cancelled(call));
       return;
     }
     waiting.remove(call);

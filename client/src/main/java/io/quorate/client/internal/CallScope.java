@@ -82,12 +82,8 @@ final class CallScope {
     return cancelled;
   }
 
-  /**
-   * Marks the API call as cancelled, so that it starts no further requests. Returns the request in
-   * progress, or null if there is none.
-   */
-  @Nullable Call cancel() {
+  /** Marks the API call as canceled, so that it sends no further requests. */
+  void cancel() {
     cancelled = true;
-    return current;
   }
 }

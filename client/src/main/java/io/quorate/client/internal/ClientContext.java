@@ -110,6 +110,9 @@ final class ClientContext {
                     () -> {
                       if (failure == null) {
                         future.complete(result);
+                      } else if (scope.isCancelled()) {
+                        // This thread may have overtaken the one that is canceling the future.
+                        future.cancel(false);
                       } else {
                         future.completeExceptionally(unwrap(failure));
                       }
@@ -151,11 +154,11 @@ final class ClientContext {
 
     @Override
     public boolean cancel(boolean mayInterrupt) {
-      var cancelled = super.cancel(mayInterrupt);
-      if (cancelled) {
+      // Stop the call first, because dependent actions run inside super.cancel and may block.
+      if (!isDone()) {
         calls.cancel(scope);
       }
-      return cancelled;
+      return super.cancel(mayInterrupt);
     }
   }
 

@@ -321,7 +321,8 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
     for (var attempt = from.peekFirst();
         attempt != null && frame.getRequestsCount() < FRAME_REQUESTS;
         attempt = from.peekFirst()) {
-      if (!attempt.abandoned) {
+      // The dispatcher is about to fail a canceled call, which also releases its permit.
+      if (!attempt.abandoned && !attempt.call.scope.isCancelled()) {
         bytes += RequestEncoder.size(attempt.call.request);
         if (bytes > FRAME_BYTES && frame.getRequestsCount() > 0) {
           break;
