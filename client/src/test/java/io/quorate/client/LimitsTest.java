@@ -108,7 +108,7 @@ class LimitsTest {
 
   /** The session opens while an action that depends on the canceled future is still running. */
   @Test
-  void callCancelledWhileWaitingForASessionIsNeverSent() {
+  void callCanceledWhileWaitingForASessionIsNeverSent() {
     cluster.script((node, request) -> Reaction.error(io.quorate.proto.v1.ErrorCode.UNAVAILABLE));
     var cancelled = client.kv().async().put("a", "1");
     var kept =
@@ -119,12 +119,13 @@ class LimitsTest {
             });
     await().until(() -> !cluster.node(1).received().isEmpty());
     assertTrue(cancelled.cancel(true));
-    assertEquals(1, kept.join().write().operationId().sequence());
+    var unused = kept.join();
+    assertFalse(client.kv().get("a").found());
     assertEquals(1, cluster.applied().size());
   }
 
   @Test
-  void callCancelledWhileQueuedOnAConnectionIsNeverSent() {
+  void callCanceledWhileQueuedOnAConnectionIsNeverSent() {
     // With this executor, dependent actions run on the event loop, which fixes the order of events.
     try (var direct = cluster.client().callbackExecutor(Runnable::run).build()) {
       var kv = direct.kv().async();

@@ -143,8 +143,9 @@ final class CallDispatcher implements Connection.Events {
 
   /**
    * Fails the request in progress for an API call with {@link
-   * io.quorate.client.CancelledException}. The event loop stops sending the call's requests at
-   * once, even if it handles other events before it fails the call. May be called from any thread.
+   * io.quorate.client.CancelledException}. The event loop adds none of the call's requests to a
+   * frame from now on, even if it handles other events before it fails the call. May be called from
+   * any thread.
    */
   void cancel(CallScope scope) {
     scope.cancel();
@@ -256,10 +257,6 @@ final class CallDispatcher implements Connection.Events {
    */
   void attempt(Call call) {
     if (call.done) {
-      return;
-    }
-    if (call.scope.isCancelled()) {
-      fail(call, CallFailure.cancelled(call));
       return;
     }
     waiting.remove(call);

@@ -1,5 +1,6 @@
 package io.quorate.client.internal;
 
+import io.quorate.client.CancelledException;
 import io.quorate.client.ClientSettings;
 import io.quorate.client.ErrorCode;
 import io.quorate.client.ErrorDetails;
@@ -110,7 +111,7 @@ final class ClientContext {
                     () -> {
                       if (failure == null) {
                         future.complete(result);
-                      } else if (scope.isCancelled()) {
+                      } else if (unwrap(failure) instanceof CancelledException) {
                         // This thread may have overtaken the one that is canceling the future.
                         future.cancel(false);
                       } else {
