@@ -21,6 +21,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Detects acknowledged writes that were lost in a failover. A write can be lost when a new primary
@@ -35,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to the event loop.
  */
 final class LostWriteCheck {
+  private static final Logger log = LoggerFactory.getLogger(LostWriteCheck.class);
   private static final long CHECK_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final CallDispatcher calls;
@@ -172,13 +175,16 @@ final class LostWriteCheck {
     held.clear();
     var cause = failure == null ? null : ClientContext.unwrap(failure);
     if (cause instanceof WriteLostException lost) {
-      var firstPending = waiting.stream().filter(call -> !call.done).findFirst();
+      var firstPending =
+          waiting.stream().filter(call -> !call.done && !call.scope.isCancelled()).findFirst();
       if (firstPending.isEmpty()) {
         // The write was lost, but no call is waiting to receive the error. The next call will
         // repeat the verification and report the loss.
         return;
       }
       var error = token.isWrite(write) ? lost : rolledBack(write);
+      // The application may no longer be waiting for the future that receives the error.
+      log.warn("{}", error.getMessage());
       token.forget(write, identity.epoch());
       calls.sessions().forget();
       calls.fail(firstPending.get(), error);
