@@ -20,26 +20,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class FailoverTest {
-  private final FakeCluster cluster = startCluster();
+  private final FakeCluster cluster = new FakeCluster(3).inOneRegion();
   private final QuorateClient client = cluster.client().build();
   private final Kv kv = client.kv();
 
-  private static FakeCluster startCluster() {
-    var cluster = new FakeCluster(3);
-    for (var i = 1; i <= 3; i++) {
-      cluster.node(i).setReadSettings("east", 1);
-    }
-    return cluster;
-  }
-
   @BeforeEach
   void open() {
-    client.awaitReady(Duration.ofSeconds(10));
+    FakeCluster.awaitConnections(client);
     var unused = kv.put("opens", "the session");
-    // The client learns a region only from the node itself, so no first topology is still in
-    // flight.
-    await()
-        .until(() -> client.topology().nodes().stream().noneMatch(node -> node.region().isEmpty()));
   }
 
   @AfterEach

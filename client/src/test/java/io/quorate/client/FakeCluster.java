@@ -1,5 +1,7 @@
 package io.quorate.client;
 
+import static org.awaitility.Awaitility.await;
+
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.quorate.proto.StatusDetails;
@@ -32,6 +34,7 @@ import io.quorate.proto.v1.Topology;
 import io.quorate.proto.v1.TopologyNode;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -128,6 +131,22 @@ final class FakeCluster implements AutoCloseable {
       nodes.add(new FakeNode(this, "n" + i, i <= voters, host));
     }
     leader = nodes.get(0);
+  }
+
+  /** Puts all members in one region. Must be called before a client connects. */
+  FakeCluster inOneRegion() {
+    nodes.forEach(node -> node.setReadSettings("east", 1));
+    return this;
+  }
+
+  /**
+   * Waits until the client has received the first frame of every member. Requires {@link
+   * #inOneRegion}, because a client learns a region only from the node itself.
+   */
+  static void awaitConnections(QuorateClient client) {
+    client.awaitReady(Duration.ofSeconds(10));
+    await()
+        .until(() -> client.topology().nodes().stream().noneMatch(node -> node.region().isEmpty()));
   }
 
   FakeNode node(int number) {

@@ -48,6 +48,10 @@ class MirrorReadsTest {
     return nodes;
   }
 
+  private static void awaitLeaderConnection(Kv kv) {
+    awaitServedBy(kv.withReadPreference(ReadPreference.PRIMARY_PREFERRED), "n1");
+  }
+
   private static void awaitServedBy(Kv kv, String... nodes) {
     await().untilAsserted(() -> assertEquals(Set.of(nodes), servedBy(kv)));
   }
@@ -175,7 +179,7 @@ class MirrorReadsTest {
     var kv = open(cluster.client().region("eu")).kv();
     assertEquals(Set.of("m1"), servedBy(kv));
     assertEquals(List.of(), asia.callers());
-    assertEquals(Set.of("n1"), servedBy(kv.withReadPreference(ReadPreference.PRIMARY_PREFERRED)));
+    awaitLeaderConnection(kv);
   }
 
   @Test
@@ -193,6 +197,7 @@ class MirrorReadsTest {
     var unused = cluster.addMirror("eu");
     var kv = open(cluster.client().region("eu")).kv();
     awaitServedBy(kv, "m1", "m2");
+    awaitLeaderConnection(kv);
     cluster.script((node, request) -> node.isVoter() ? Reaction.SERVE : Reaction.error(code));
     assertEquals("n1", kv.get("a").header().node());
     cluster.script((node, request) -> Reaction.SERVE);
@@ -220,6 +225,7 @@ class MirrorReadsTest {
   void aReadThatAMirrorDoesNotAnswerIsAlsoSentToTheLeader() {
     var kv = open(cluster.client().region("eu")).kv();
     awaitServedBy(kv, "m1");
+    awaitLeaderConnection(kv);
     cluster.script((node, request) -> node == europe ? Reaction.IGNORE : Reaction.SERVE);
     assertEquals("n1", kv.get("a").header().node());
   }

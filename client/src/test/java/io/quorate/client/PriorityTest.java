@@ -46,6 +46,8 @@ class PriorityTest {
 
   @Test
   void aRenewalOvertakesABacklogButARevocationDoesNot() {
+    // Each connection has its own window, so all writes must go to the leader.
+    client.awaitReady(Duration.ofSeconds(10));
     var lease = client.leases().grant(Duration.ofMinutes(1));
     react(Operation::hasPut, Reaction.IGNORE);
     var puts = Stream.generate(() -> client.kv().async().put("key", LARGE)).limit(3).toList();

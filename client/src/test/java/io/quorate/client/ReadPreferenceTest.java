@@ -16,17 +16,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class ReadPreferenceTest {
-  private final FakeCluster cluster = new FakeCluster(3, 1);
+  private final FakeCluster cluster = new FakeCluster(3, 1).inOneRegion();
   private final QuorateClient client = cluster.client().build();
   private final Kv kv = client.kv();
 
   @BeforeEach
   void open() {
-    for (var i = 1; i <= 4; i++) {
-      var node = cluster.node(i);
-      client.awaitReady(Duration.ofSeconds(10));
-      await().until(() -> node.streams() == 1);
-    }
+    FakeCluster.awaitConnections(client);
   }
 
   @AfterEach
