@@ -21,8 +21,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Detects acknowledged writes that were lost in a failover. A write can be lost when a new primary
@@ -37,7 +35,6 @@ import org.slf4j.LoggerFactory;
  * <p>Confined to the event loop.
  */
 final class LostWriteCheck {
-  private static final Logger log = LoggerFactory.getLogger(LostWriteCheck.class);
   private static final long CHECK_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final CallDispatcher calls;
@@ -183,8 +180,6 @@ final class LostWriteCheck {
         return;
       }
       var error = token.isWrite(write) ? lost : rolledBack(write);
-      // The application may no longer be waiting for the future that receives the error.
-      log.warn("{}", error.getMessage());
       token.forget(write, identity.epoch());
       calls.sessions().forget();
       calls.fail(firstPending.get(), error);

@@ -7,12 +7,16 @@ import io.quorate.proto.v1.Reply;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the highest log position that this client has seen in any response. Reads with SESSION
  * consistency must reflect at least this position. Thread-safe.
  */
 final class SessionTokenTracker {
+  private static final Logger log = LoggerFactory.getLogger(SessionTokenTracker.class);
+
   private final AtomicReference<@Nullable ConsistencyToken> highest = new AtomicReference<>();
 
   /**
@@ -154,6 +158,13 @@ final class SessionTokenTracker {
    *     that a loss is reported only once
    */
   void forget(ConsistencyToken lost, long epoch) {
+    // The application may no longer be waiting for the future that receives the error.
+    log.warn(
+        "a failover or a restore has rolled back data that this client wrote or read (epoch {},"
+            + " term {}, index {})",
+        lost.epoch(),
+        lost.term(),
+        lost.index());
     if (tentative.remove(lost.term()) != null) {
       truncatedTerm = lost.term();
     }
