@@ -1,6 +1,5 @@
 package io.quorate.client.internal;
 
-import io.quorate.client.CancelledException;
 import io.quorate.client.ClientSettings;
 import io.quorate.client.ErrorCode;
 import io.quorate.client.ErrorDetails;
@@ -111,7 +110,8 @@ final class ClientContext {
                     () -> {
                       if (failure == null) {
                         future.complete(result);
-                      } else if (unwrap(failure) instanceof CancelledException) {
+                      } else if (unwrap(failure) instanceof QuorateException e
+                          && e.code() == ErrorCode.CANCELLED) {
                         // This thread may have overtaken the one that is canceling the future.
                         future.cancel(false);
                       } else {
