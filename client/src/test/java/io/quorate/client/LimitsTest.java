@@ -11,6 +11,7 @@ import io.quorate.client.FakeCluster.Reaction;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -145,6 +146,26 @@ class LimitsTest {
       var unused = direct.kv().put("b", "1");
       assertFalse(direct.kv().get("a").found());
     }
+  }
+
+  @Test
+  void cancelingABulkCallStopsItsBatches() {
+    stopResponding();
+    var value = Bytes.utf8("v".repeat(600_000));
+    var bulk =
+        client
+            .kv()
+            .async()
+            .withTimeout(Duration.ofMinutes(1))
+            .putAll(Map.of(Bytes.utf8("a"), value, Bytes.utf8("b"), value));
+    await().until(() -> cluster.received().count() == 2);
+    assertTrue(bulk.cancel(true));
+    assertTrue(bulk.isCancelled());
+    cluster.script((node, request) -> Reaction.SERVE);
+    // A revocation waits for all earlier writes, including a batch that is still in progress.
+    client.leases().revoke(1);
+    assertEquals(
+        1, cluster.received().filter(write -> write.getOperation().hasTransaction()).count());
   }
 
   @Test

@@ -97,8 +97,8 @@ record AsyncCollectionImpl(ClientContext context, DocumentCalls calls, CallOptio
   @Override
   public CompletableFuture<DocumentPage> getAll(List<String> ids) {
     return BatchSplitter.gets(ids)
-        .sendAsync(batch -> run(0, scope -> calls.get(callOptions, batch, scope)))
-        .thenApply(BatchSplitter::page);
+        .sendAsync(
+            batch -> run(0, scope -> calls.get(callOptions, batch, scope)), BatchSplitter::page);
   }
 
   @Override
@@ -194,13 +194,11 @@ record AsyncCollectionImpl(ClientContext context, DocumentCalls calls, CallOptio
 
   @Override
   public CompletableFuture<WriteDocumentsResult> upsertAll(List<Document> documents) {
-    return BatchSplitter.upserts(documents)
-        .sendAsync(this::upsert)
-        .thenApply(BatchSplitter::written);
+    return BatchSplitter.upserts(documents).sendAsync(this::upsert, BatchSplitter::written);
   }
 
   @Override
   public CompletableFuture<DeleteDocumentsResult> deleteAll(List<String> ids) {
-    return BatchSplitter.deletes(ids).sendAsync(this::delete).thenApply(BatchSplitter::deleted);
+    return BatchSplitter.deletes(ids).sendAsync(this::delete, BatchSplitter::deleted);
   }
 }

@@ -136,12 +136,12 @@ record AsyncKvImpl(ClientContext context, KvCalls kv, CallOptions callOptions) i
     return entries.isEmpty()
         ? CompletableFuture.completedFuture(Optional.empty())
         : BatchSplitter.puts(entries)
-            .sendAsync(batch -> transaction(BatchSplitter.transaction(batch)))
-            .thenApply(BatchSplitter::lastWrite);
+            .sendAsync(
+                batch -> transaction(BatchSplitter.transaction(batch)), BatchSplitter::lastWrite);
   }
 
   @Override
   public CompletableFuture<List<Optional<KeyValue>>> getAll(List<Bytes> keys) {
-    return BatchSplitter.keys(keys).sendAsync(this::multiGet).thenApply(BatchSplitter::values);
+    return BatchSplitter.keys(keys).sendAsync(this::multiGet, BatchSplitter::values);
   }
 }

@@ -19,10 +19,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends a long list as a sequence of requests. Each batch is limited in item count and in bytes.
@@ -45,6 +47,11 @@ final class BatchSplitter<T, R> {
   private final List<R> results = new ArrayList<>();
   private int limit;
   private int done;
+
+  /** The latest asynchronous request. Guarded by this, as is {@link #isCanceled}. */
+  private @Nullable CompletableFuture<R> current;
+
+  private boolean isCanceled;
 
   private BatchSplitter(List<T> items, int maxItems, ToLongFunction<T> size, boolean writes) {
     this.items = List.copyOf(items);
@@ -95,11 +102,59 @@ final class BatchSplitter<T, R> {
     return results;
   }
 
-  /** Like {@link #send}, without blocking. */
-  CompletableFuture<List<R>> sendAsync(Function<List<T>, CompletableFuture<R>> request) {
+  /**
+   * Like {@link #send}, without blocking. Canceling the returned future cancels the request in
+   * progress, and no further batch is sent.
+   */
+  <V> CompletableFuture<V> sendAsync(
+      Function<List<T>, CompletableFuture<R>> request, Function<List<R>, V> combine) {
+    var future =
+        new CompletableFuture<V>() {
+          @Override
+          public boolean cancel(boolean mayInterrupt) {
+            stop();
+            return super.cancel(mayInterrupt);
+          }
+        };
+    var unused =
+        sendRemaining(request)
+            .thenApply(combine)
+            .whenComplete(
+                (result, failure) -> {
+                  if (failure == null) {
+                    future.complete(result);
+                  } else {
+                    future.completeExceptionally(ClientContext.unwrap(failure));
+                  }
+                });
+    return future;
+  }
+
+  private void stop() {
+    CompletableFuture<R> last;
+    synchronized (this) {
+      isCanceled = true;
+      last = current;
+    }
+    // The application's dependent actions run inside cancel, and must not hold the lock.
+    if (last != null) {
+      last.cancel(false);
+    }
+  }
+
+  private synchronized CompletableFuture<R> start(
+      Function<List<T>, CompletableFuture<R>> request, List<T> batch) {
+    current =
+        isCanceled
+            ? CompletableFuture.failedFuture(new CancellationException())
+            : request.apply(batch);
+    return current;
+  }
+
+  private CompletableFuture<List<R>> sendRemaining(
+      Function<List<T>, CompletableFuture<R>> request) {
     var batch = next();
-    return request
-        .apply(batch)
+    return start(request, batch)
         .handle(
             (result, failure) -> {
               if (failure == null) {
@@ -112,7 +167,7 @@ final class BatchSplitter<T, R> {
               return done < items.size();
             })
         .thenCompose(
-            more -> more ? sendAsync(request) : CompletableFuture.completedFuture(results));
+            more -> more ? sendRemaining(request) : CompletableFuture.completedFuture(results));
   }
 
   private List<T> next() {

@@ -40,12 +40,36 @@ class BatchSplitterTest {
 
   @Test
   void halvesRejectedBatchesAndKeepsTheOrder() {
-    var parts =
+    var result =
         BatchSplitter.deletes(IDS)
-            .sendAsync(batch -> CompletableFuture.supplyAsync(() -> apply(batch, 70, "")))
+            .sendAsync(
+                batch -> CompletableFuture.supplyAsync(() -> apply(batch, 70, "")),
+                BatchSplitter::deleted)
             .join();
     assertEquals(IDS, applied);
-    assertEquals(2500, BatchSplitter.deleted(parts).deleted());
+    assertEquals(2500, result.deleted());
+  }
+
+  @Test
+  void sendsNoFurtherBatchIfTheCanceledOneSucceeds() {
+    var first =
+        new CompletableFuture<DeleteDocumentsResult>() {
+          @Override
+          public boolean cancel(boolean mayInterrupt) {
+            complete(new DeleteDocumentsResult(1000, Optional.empty()));
+            return false;
+          }
+        };
+    var all =
+        BatchSplitter.deletes(IDS)
+            .sendAsync(
+                batch -> {
+                  applied.addAll(batch);
+                  return first;
+                },
+                BatchSplitter::deleted);
+    assertTrue(all.cancel(true));
+    assertEquals(1000, applied.size());
   }
 
   @Test
