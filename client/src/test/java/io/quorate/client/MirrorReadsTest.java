@@ -48,10 +48,6 @@ class MirrorReadsTest {
     return nodes;
   }
 
-  private static void awaitLeaderConnection(Kv kv) {
-    awaitServedBy(kv.withReadPreference(ReadPreference.PRIMARY_PREFERRED), "n1");
-  }
-
   private static void awaitServedBy(Kv kv, String... nodes) {
     await().untilAsserted(() -> assertEquals(Set.of(nodes), servedBy(kv)));
   }
@@ -176,10 +172,12 @@ class MirrorReadsTest {
   void evenTheFirstReadGoesToTheClientsRegion() {
     var asia = cluster.addMirror("asia");
     cluster.firstFrameDelayMs = 20;
-    var kv = open(cluster.client().region("eu")).kv();
+    var client = open(cluster.client().region("eu"));
+    var kv = client.kv();
     assertEquals(Set.of("m1"), servedBy(kv));
     assertEquals(List.of(), asia.callers());
-    awaitLeaderConnection(kv);
+    client.awaitReady(Duration.ofSeconds(20));
+    assertEquals(Set.of("n1"), servedBy(kv.withReadPreference(ReadPreference.PRIMARY_PREFERRED)));
   }
 
   @Test
@@ -195,9 +193,10 @@ class MirrorReadsTest {
   @EnumSource(names = {"STALENESS_NOT_MET", "UNAVAILABLE"})
   void aReadLeavesTheRegionAfterAllLocalNodesHaveRefusedIt(ErrorCode code) {
     var unused = cluster.addMirror("eu");
-    var kv = open(cluster.client().region("eu")).kv();
+    var client = open(cluster.client().region("eu"));
+    var kv = client.kv();
     awaitServedBy(kv, "m1", "m2");
-    awaitLeaderConnection(kv);
+    client.awaitReady(Duration.ofSeconds(20));
     cluster.script((node, request) -> node.isVoter() ? Reaction.SERVE : Reaction.error(code));
     assertEquals("n1", kv.get("a").header().node());
     cluster.script((node, request) -> Reaction.SERVE);
@@ -223,9 +222,10 @@ class MirrorReadsTest {
 
   @Test
   void aReadThatAMirrorDoesNotAnswerIsAlsoSentToTheLeader() {
-    var kv = open(cluster.client().region("eu")).kv();
+    var client = open(cluster.client().region("eu"));
+    var kv = client.kv();
     awaitServedBy(kv, "m1");
-    awaitLeaderConnection(kv);
+    client.awaitReady(Duration.ofSeconds(20));
     cluster.script((node, request) -> node == europe ? Reaction.IGNORE : Reaction.SERVE);
     assertEquals("n1", kv.get("a").header().node());
   }
