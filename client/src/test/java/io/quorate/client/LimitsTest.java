@@ -120,7 +120,7 @@ class LimitsTest {
             });
     await().until(() -> !cluster.node(1).received().isEmpty());
     assertTrue(cancelled.cancel(true));
-    var unused = kept.join();
+    assertEquals(1, kept.join().write().operationId().sequence());
     assertFalse(client.kv().get("a").found());
     assertEquals(1, cluster.applied().size());
   }

@@ -259,6 +259,10 @@ final class CallDispatcher implements Connection.Events {
     if (call.done) {
       return;
     }
+    if (call.scope.isCancelled()) {
+      fail(call, CallFailure.cancelled(call));
+      return;
+    }
     waiting.remove(call);
     call.retryAt = Call.NEVER;
     var now = System.nanoTime();
