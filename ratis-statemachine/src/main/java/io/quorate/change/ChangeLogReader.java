@@ -1,11 +1,13 @@
 package io.quorate.change;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.Parser;
+import com.google.protobuf.UnknownFieldSet;
 import io.quorate.command.Bytes;
 import io.quorate.command.DecodedSizeEstimator;
 import io.quorate.command.MetadataValueOrder;
+import io.quorate.command.Results;
 import io.quorate.proto.internal.v1.Change;
 import io.quorate.proto.internal.v1.ChangeSummaries;
 import io.quorate.proto.internal.v1.ChangeSummary;
@@ -16,7 +18,6 @@ import io.quorate.store.Keyspace;
 import io.quorate.store.StateReader;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
 
 /** Reads records from the change log. */
 public final class ChangeLogReader {
@@ -33,7 +34,31 @@ public final class ChangeLogReader {
    */
   public static List<ChangeRecord> from(
       StateReader state, long counter, int limit, long byteBudget) {
-    return read(state, counter, limit, byteBudget, Changes.parser(), Changes::getChangesList);
+    return read(state, counter, limit, byteBudget, ChangeLogReader::decode);
+  }
+
+  private static List<Change> decode(byte[] stored) throws InvalidProtocolBufferException {
+    try {
+      return Changes.parseFrom(stored).getChangesList();
+    } catch (InvalidProtocolBufferException e) {
+      // See Results.isResolve. A resolve changes no data, so no reader needs its result.
+      var changes = new ArrayList<Change>();
+      for (ByteString change : field(ByteString.copyFrom(stored), Changes.CHANGES_FIELD_NUMBER)) {
+        var fields = UnknownFieldSet.newBuilder().mergeFrom(change);
+        for (ByteString result : field(change, Change.RESULT_FIELD_NUMBER)) {
+          if (Results.isResolve(result)) {
+            fields.clearField(Change.RESULT_FIELD_NUMBER);
+          }
+        }
+        changes.add(Change.parseFrom(fields.build().toByteString()));
+      }
+      return changes;
+    }
+  }
+
+  private static List<ByteString> field(ByteString message, int number)
+      throws InvalidProtocolBufferException {
+    return UnknownFieldSet.parseFrom(message).getField(number).getLengthDelimitedList();
   }
 
   /**
@@ -41,13 +66,13 @@ public final class ChangeLogReader {
    * need, which are those of {@link ChangeSummary}.
    */
   public static List<ChangeRecord> summaries(StateReader state, long counter, int limit) {
-    return read(
-        state,
-        counter,
-        limit,
-        SUMMARY_BYTES,
-        DiscardUnknownFieldsParser.wrap(ChangeSummaries.parser()),
-        summaries -> summaries.getChangesList().stream().map(ChangeLogReader::expand).toList());
+    var parser = DiscardUnknownFieldsParser.wrap(ChangeSummaries.parser());
+    Decoder decoder =
+        stored ->
+            parser.parseFrom(stored).getChangesList().stream()
+                .map(ChangeLogReader::expand)
+                .toList();
+    return read(state, counter, limit, SUMMARY_BYTES, decoder);
   }
 
   private static Change expand(ChangeSummary summary) {
@@ -69,13 +94,12 @@ public final class ChangeLogReader {
     return change.build();
   }
 
-  private static <T> List<ChangeRecord> read(
-      StateReader state,
-      long counter,
-      int limit,
-      long byteBudget,
-      Parser<T> parser,
-      Function<T, List<Change>> unpack) {
+  private interface Decoder {
+    List<Change> decode(byte[] stored) throws InvalidProtocolBufferException;
+  }
+
+  private static List<ChangeRecord> read(
+      StateReader state, long counter, int limit, long byteBudget, Decoder decoder) {
     var records = new ArrayList<ChangeRecord>();
     long[] remainingBytes = {byteBudget};
     // Start no earlier than the oldest retained change, because trimmed changes may still be on
@@ -91,7 +115,7 @@ public final class ChangeLogReader {
           Bytes.EMPTY,
           (key, value) -> {
             state.reserveTransient(value.size());
-            List<Change> changes = parse(key, value.bytes(), parser, unpack);
+            List<Change> changes = parse(key, value.bytes(), decoder);
             long first = Keyspace.changeCounter(key) - changes.size() + 1;
             if (!records.isEmpty() && first > records.getLast().counter() + 1) {
               // A gap in the sequence numbers means that SST files with expired changes were
@@ -118,10 +142,9 @@ public final class ChangeLogReader {
     return change.getSerializedSize() + values * DecodedSizeEstimator.OBJECT_BYTES;
   }
 
-  private static <T> List<Change> parse(
-      Bytes key, Bytes stored, Parser<T> parser, Function<T, List<Change>> unpack) {
+  private static List<Change> parse(Bytes key, Bytes stored, Decoder decoder) {
     try {
-      return unpack.apply(parser.parseFrom(stored.array()));
+      return decoder.decode(stored.array());
     } catch (InvalidProtocolBufferException e) {
       throw new CorruptStateException(
           "change " + Keyspace.changeCounter(key) + " cannot be read: " + e.getMessage());

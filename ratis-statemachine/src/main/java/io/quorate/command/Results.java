@@ -1,5 +1,8 @@
 package io.quorate.command;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnknownFieldSet;
 import io.quorate.proto.v1.Empty;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.GetResult;
@@ -45,6 +48,14 @@ public final class Results {
     return OperationResult.newBuilder()
         .setRejected(Rejected.newBuilder().setCode(code).setMessage(message))
         .build();
+  }
+
+  /**
+   * Returns whether an encoded result is that of a resolve, without decoding the result within it.
+   * Version 1.0.0-rc.2 recorded such results, and could nest them more deeply than protobuf reads.
+   */
+  public static boolean isResolve(ByteString result) throws InvalidProtocolBufferException {
+    return UnknownFieldSet.parseFrom(result).hasField(OperationResult.RESOLVE_FIELD_NUMBER);
   }
 
   /**

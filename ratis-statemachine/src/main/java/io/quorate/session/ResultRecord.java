@@ -1,8 +1,12 @@
 package io.quorate.session;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.command.Bytes;
+import io.quorate.command.Results;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.Hash128;
@@ -141,9 +145,21 @@ record ResultRecord(Bytes key, List<Long> sequences, int bytes, Hash128 hash) {
 
   private static RecordedResult recorded(long index, ByteBuffer result) {
     try {
-      return new RecordedResult(index, OperationResult.parseFrom(result));
+      return new RecordedResult(index, parse(UnsafeByteOperations.unsafeWrap(result)));
     } catch (InvalidProtocolBufferException e) {
       throw new CorruptStateException("cannot decode a session result: " + e.getMessage());
+    }
+  }
+
+  private static OperationResult parse(ByteString result) throws InvalidProtocolBufferException {
+    try {
+      return OperationResult.parseFrom(result);
+    } catch (InvalidProtocolBufferException e) {
+      if (!Results.isResolve(result)) {
+        throw e;
+      }
+      // No release has applied an entry that got here, so this result needs no entry version.
+      return Results.rejected(ErrorCode.TOO_LARGE, "the recorded result is nested too deeply");
     }
   }
 }

@@ -14,9 +14,12 @@ import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Results;
 import io.quorate.proto.v1.ErrorCode;
+import java.util.ArrayList;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SessionTest extends EngineFixture {
   private static final long DAY_MS = 24L * 3600 * 1000;
@@ -306,6 +309,29 @@ class SessionTest extends EngineFixture {
     assertEquals(
         ErrorCode.INVALID_ARGUMENT,
         reason(driver.run(session, 3, 0, TestOperations.resolve(session, 3)).result()));
+  }
+
+  /** The leader refuses these requests, but the log of 1.0.0-rc.2 may contain them. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 300})
+  void loggedChainOfResolvesIsAppliedAndStaysReadable(int perEntry) {
+    long session = driver.openSession();
+    var commands = new ArrayList<ProposedCommand>();
+    for (int sequence = 1; sequence <= 600; sequence++) {
+      var resolve = TestOperations.resolve(session, sequence == 1 ? 1000 : sequence - 1);
+      commands.add(new ProposedCommand(session, sequence, 0, resolve));
+      if (sequence % perEntry == 0) {
+        commands.add(ProposedCommand.of(PUT));
+        driver.entry(commands.toArray(ProposedCommand[]::new));
+        commands.clear();
+      }
+    }
+    try (StateView view = driver.engine.view()) {
+      var changes = view.changes(1, Integer.MAX_VALUE);
+      assertEquals(view.operations(), changes.size());
+      assertEquals(600 / perEntry, changes.stream().filter(it -> it.change().hasPut()).count());
+      assertEquals(ErrorCode.TOO_LARGE, reason(view.recordedResult(session, 51).get().result()));
+    }
   }
 
   @Test

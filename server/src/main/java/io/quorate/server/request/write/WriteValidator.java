@@ -50,13 +50,25 @@ public record WriteValidator(int valueBytes) {
       var proposed =
           new ProposedCommand(
               request.getSessionId(), request.getSequence(), request.getAcknowledged(), command);
-      return request.hasIdempotencyKey()
-          ? proposed.with(IdempotencyKey.decode(request.getIdempotencyKey()))
-          : proposed;
+      if (request.hasIdempotencyKey()) {
+        proposed = proposed.with(IdempotencyKey.decode(request.getIdempotencyKey()));
+      }
+      checkRecorded(proposed);
+      return proposed;
     } catch (TooLargeException e) {
       throw RequestException.tooLarge(String.valueOf(e.getMessage()));
     } catch (InvalidCommandException e) {
       throw RequestException.invalid(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Rejects an operation whose result must not be recorded for retries. */
+  private static void checkRecorded(ProposedCommand proposed) {
+    // The recorded result would contain an earlier one, and could be nested without a limit.
+    if (proposed.operation().hasResolve() && proposed.sessionId() != 0) {
+      throw RequestException.invalid(
+          "a resolve request cannot be sent within a session; set its own session_id and sequence"
+              + " to 0, because it is safe to repeat");
     }
   }
 
