@@ -16,6 +16,11 @@ import java.util.ArrayList;
 public final class EntryCodec {
   private EntryCodec() {}
 
+  /**
+   * Encodes an entry. Every entry passes through this method before it reaches the log.
+   *
+   * @throws TooLargeException if the result would exceed {@link Limits#ENTRY_BYTES}
+   */
   public static byte[] encode(Entry entry) {
     var wire =
         LogEntry.newBuilder()
@@ -27,7 +32,13 @@ public final class EntryCodec {
     for (ProposedCommand proposed : entry.commands()) {
       wire.addCommands(encode(proposed));
     }
-    return wire.build().toByteArray();
+    LogEntry message = wire.build();
+    if (message.getSerializedSize() > Limits.ENTRY_BYTES) {
+      throw new TooLargeException(
+          "write needs a log entry of %s bytes, but at most %s are allowed; split it into smaller writes"
+              .formatted(message.getSerializedSize(), Limits.ENTRY_BYTES));
+    }
+    return message.toByteArray();
   }
 
   /**

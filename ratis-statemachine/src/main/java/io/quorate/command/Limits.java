@@ -20,6 +20,12 @@ public final class Limits {
   public static final int ENTRY_COMMANDS = 4096;
 
   /**
+   * The maximum encoded size of a new log entry. It leaves room for Raft's header within 4 MiB, the
+   * largest record that Ratis writes and reads.
+   */
+  public static final int ENTRY_BYTES = 4 * 1024 * 1024 - 1024;
+
+  /**
    * The maximum number of operations in a transaction, counting the compares and both branches at
    * every level.
    */

@@ -36,6 +36,8 @@ public final class EntrySubmission implements Message {
    * Creates a submission. {@code whenApplied} runs on the apply thread as soon as the results are
    * final. It must not block, and must not read the state machine's data, which does not reflect
    * the entry yet.
+   *
+   * @throws io.quorate.command.TooLargeException if the entry does not fit in the log
    */
   public EntrySubmission(Entry entry, ApplyListener whenApplied) {
     this.entry = entry;

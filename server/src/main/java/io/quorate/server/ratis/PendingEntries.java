@@ -1,6 +1,7 @@
 package io.quorate.server.ratis;
 
 import io.quorate.command.Entry;
+import io.quorate.command.TooLargeException;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.ratis.EntrySubmission;
 import io.quorate.server.api.RequestException;
@@ -15,6 +16,7 @@ import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.server.RaftServer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Submits log entries to Ratis and tracks the ones that have not completed yet, so that their
@@ -54,14 +56,22 @@ final class PendingEntries {
    * server's executor saves one thread handoff per entry.
    *
    * @param result a future returned by {@link #add}
+   * @return the submission, or null if the entry is too large and {@code result} has failed
    */
-  EntrySubmission submit(
+  @Nullable EntrySubmission submit(
       RaftServer.Division division, Entry entry, CompletableFuture<CommittedEntry> result) {
-    EntrySubmission submission =
-        new EntrySubmission(
-            entry,
-            (position, applied, startNanos) ->
-                result.complete(new CommittedEntry(position, applied, startNanos)));
+    EntrySubmission submission;
+    try {
+      submission =
+          new EntrySubmission(
+              entry,
+              (position, applied, startNanos) ->
+                  result.complete(new CommittedEntry(position, applied, startNanos)));
+    } catch (TooLargeException e) {
+      // A write of this size has an entry of its own, so no other write fails with it.
+      result.completeExceptionally(RequestException.tooLarge(String.valueOf(e.getMessage())));
+      return null;
+    }
     RaftClientRequest request =
         RaftClientRequest.newBuilder()
             .setClientId(client)

@@ -87,7 +87,7 @@ final class RaftEntrySubmitter {
       CompletableFuture<CommittedEntry> result,
       @Nullable Consumer<TermIndex> onDisk) {
     EntrySubmission submission = pending.submit(current, entry, result);
-    TermIndex position = onDisk == null ? null : submission.position();
+    TermIndex position = onDisk == null || submission == null ? null : submission.position();
     if (onDisk == null || position == null) {
       return;
     }
