@@ -20,6 +20,7 @@ import io.quorate.store.AppliedPosition;
 import io.quorate.store.Batch;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.ColumnFamily;
+import io.quorate.store.EmptyRanges;
 import io.quorate.store.Keyspace;
 import io.quorate.store.RecordHasher;
 import io.quorate.store.RocksStore;
@@ -67,6 +68,8 @@ public final class Engine implements AutoCloseable {
 
   /** The record hasher is not thread-safe, so only the apply thread uses this instance. */
   private final RecordHasher hasher = new RecordHasher();
+
+  private final EmptyRanges emptyRanges = new EmptyRanges();
 
   /**
    * The command applier, or null after a failed batch write. In that case its cached state is ahead
@@ -374,7 +377,7 @@ public final class Engine implements AutoCloseable {
     }
     CommandApplier loaded = applier;
     long timeMs = Math.max(before.timeMs(), entry.timeMs());
-    var batch = new Batch(store, term, index, timeMs, entry.wallMs(), hasher);
+    var batch = new Batch(store, term, index, timeMs, entry.wallMs(), hasher, emptyRanges);
     List<AppliedCommand> results = loaded.apply(entry, batch);
     if (entry.version() > entryVersion) {
       batch.put(
@@ -383,6 +386,7 @@ public final class Engine implements AutoCloseable {
           Bytes.wrap(ByteBuffer.allocate(4).putInt(entry.version()).array()));
     }
     StateSummary after = before.after(new TermIndex(term, index), batch, loaded);
+    emptyRanges.update(batch);
     synchronized (commitLock) {
       onResults.accept(results);
       // Invalidate the cached keys first, because the write may fail with an exception.

@@ -32,6 +32,7 @@ public final class Batch implements StateReader {
   private final long timeMs;
   private final long wallMs;
   private final RecordHasher hasher;
+  private final EmptyRanges emptyRanges;
   private final Map<ColumnFamily, BatchIndex> slots = new EnumMap<>(ColumnFamily.class);
   private final List<Appended> appended = new ArrayList<>();
   private final WorkBudget budget = new WorkBudget();
@@ -49,7 +50,20 @@ public final class Batch implements StateReader {
    */
   public Batch(
       RocksStore store, long term, long index, long timeMs, long wallMs, RecordHasher hasher) {
+    this(store, term, index, timeMs, wallMs, hasher, new EmptyRanges());
+  }
+
+  /** Creates a batch whose scans use and extend what earlier entries have learned. */
+  public Batch(
+      RocksStore store,
+      long term,
+      long index,
+      long timeMs,
+      long wallMs,
+      RecordHasher hasher,
+      EmptyRanges emptyRanges) {
     this.store = store;
+    this.emptyRanges = emptyRanges;
     this.term = term;
     this.index = index;
     this.timeMs = timeMs;
@@ -140,14 +154,14 @@ public final class Batch implements StateReader {
   @Override
   public void scan(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
     var merge = new MergingVisitor(columnFamily, start, end, false, visitor);
-    store.scan(columnFamily, start, end, merge);
+    emptyRanges.scan(store, columnFamily, start, end, false, merge);
     merge.visitRemaining();
   }
 
   @Override
   public void scanDescending(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
     var merge = new MergingVisitor(columnFamily, start, end, true, visitor);
-    store.scanDescending(columnFamily, start, end, merge);
+    emptyRanges.scan(store, columnFamily, start, end, true, merge);
     merge.visitRemaining();
   }
 

@@ -1,5 +1,6 @@
 package io.quorate.store;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.quorate.command.Bytes;
 import io.quorate.command.Entry;
 import java.io.IOException;
@@ -416,14 +417,19 @@ public final class RocksStore implements StateReader, AutoCloseable {
   /** Scans a key range in the latest data, rather than in a snapshot. */
   @Override
   public void scan(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
-    use("scanning", this::drainWriteBuffer);
-    scan(columnFamily, start, end, null, true, false, visitor);
+    var _ = scanLatest(columnFamily, start, end, false, visitor);
   }
 
   @Override
   public void scanDescending(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
+    var _ = scanLatest(columnFamily, start, end, true, visitor);
+  }
+
+  /** Scans a key range in the latest data, and returns the number of tombstones that it passed. */
+  long scanLatest(
+      ColumnFamily columnFamily, Bytes start, Bytes end, boolean descending, Visitor visitor) {
     use("scanning", this::drainWriteBuffer);
-    scan(columnFamily, start, end, null, true, true, visitor);
+    return scan(columnFamily, start, end, null, true, descending, visitor);
   }
 
   /**
@@ -468,7 +474,9 @@ public final class RocksStore implements StateReader, AutoCloseable {
         });
   }
 
-  void scan(
+  /** Scans a key range, and returns the number of tombstones that it passed. */
+  @CanIgnoreReturnValue
+  long scan(
       ColumnFamily columnFamily,
       Bytes start,
       Bytes end,
@@ -476,7 +484,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
       boolean fillCache,
       boolean descending,
       Visitor visitor) {
-    use(
+    return use(
         "scanning",
         database -> {
           try (var options = new ReadOptions().setFillCache(fillCache);
@@ -521,13 +529,13 @@ public final class RocksStore implements StateReader, AutoCloseable {
                 }
               }
               rows.status();
-              if (skippedTombstones(database) - skippedBefore
-                  >= Math.max(SLOW_SCAN_TOMBSTONES, TOMBSTONES_PER_RECORD * records)) {
+              long skipped = skippedTombstones(database) - skippedBefore;
+              if (skipped >= Math.max(SLOW_SCAN_TOMBSTONES, TOMBSTONES_PER_RECORD * records)) {
                 deletedRanges.put(columnFamily, covered);
               }
+              return skipped;
             }
           }
-          return null;
         });
   }
 
