@@ -48,6 +48,9 @@ final class Session {
    */
   private final Map<Long, OperationResult> pending = new LinkedHashMap<>();
 
+  /** The part of {@link #bytes} that the current log entry has added. */
+  private long pendingBytes;
+
   private Session(long id, SessionHeader header) {
     this.id = id;
     this.header = header;
@@ -128,6 +131,7 @@ final class Session {
    */
   void addPending(long sequence, OperationResult result) {
     pending.put(sequence, result);
+    pendingBytes += ResultRecord.bytesOf(result);
     bytes += ResultRecord.bytesOf(result);
   }
 
@@ -142,7 +146,9 @@ final class Session {
    */
   Bytes takePending() {
     Bytes record = ResultRecord.encode(acknowledged, pending);
-    bytes -= record.size() - Long.BYTES;
+    // A result that was replaced within the entry has been counted, but is not in the record.
+    bytes -= pendingBytes;
+    pendingBytes = 0;
     pending.clear();
     return record;
   }

@@ -234,6 +234,20 @@ class IdempotencyTest {
     assertFalse(run(keyed("a", PUT).by(Requester.of("bob", true))).duplicate());
   }
 
+  /** The leader refuses this request, but the log of 1.0.0-rc.2 may contain it. */
+  @Test
+  void aReplayOfItsOwnRequestLeavesTheSameSessionInMemoryAsOnDisk() {
+    driver.run(new Command.Configure(0, 0, 0, 0, 1, 0));
+    long session = driver.openSession();
+    driver.run(session, 1, 0, replayOf(new ProposedCommand(session, 1, 0, PUT), 1));
+    OperationResult running = driver.run(session, 2, 0, PUT).result();
+    driver.engine.flush();
+    driver.close();
+    open();
+    assertEquals(ErrorCode.OVERLOADED, Driver.reason(running));
+    assertEquals(running, driver.run(session, 2, 0, PUT).result());
+  }
+
   @Test
   void aReplayedTransactionKeepsTheRevisionAtWhichItRead() {
     long discarded = run(keyed("earlier", PUT)).result().getRevision();
