@@ -27,12 +27,15 @@ public record Entry(
    * The latest entry version, which is also the newest state format. Increment it whenever an older
    * release would compute a different state from an entry, or misread the records that it writes.
    * The semantics of existing versions must never change, because all nodes must agree on them.
+   *
+   * <p>Version 2 counts the size of sessions and the check of a replay as work, limits the results
+   * that replays add to a session, and never nests the results of resolves.
    */
   public static final int VERSION = latestVersion();
 
   /** A method keeps the compiler from inlining the version, so that upgrade tests can raise it. */
   private static int latestVersion() {
-    return 1;
+    return 2;
   }
 
   public Entry {

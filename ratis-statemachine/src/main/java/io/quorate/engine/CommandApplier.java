@@ -177,6 +177,7 @@ final class CommandApplier {
     }
 
     List<AppliedCommand> apply(Entry entry) {
+      batch.setVersion(entry.version());
       changes.beginEntry(batch, changeLimits());
       revisions.beginEntry(entry, batch);
       kv.prefetch(entry.commands());
@@ -416,6 +417,15 @@ final class CommandApplier {
           leases.checkCompares(OperationInfo.compares(proposed.operation()), requester);
       if (foreignLease != null) {
         return foreignLease;
+      }
+      if (transaction.hasReplay() && batch.version() >= 2) {
+        // The check below may read more of the change log than one operation is allowed to.
+        batch.budget().fillEntry();
+        OperationResult full =
+            sessions.checkReplay(transaction.getReplay(), batch, sessionLimits());
+        if (full != null) {
+          return full;
+        }
       }
       if (transaction.hasReplay() && !isStillUnanswered(transaction.getReplay())) {
         return OperationResult.newBuilder()

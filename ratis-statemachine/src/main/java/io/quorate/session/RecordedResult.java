@@ -30,12 +30,15 @@ record RecordedResult(long index, @Nullable OperationResult result) {
         : new AppliedCommand(result, index, true);
   }
 
-  OperationResult toResolved() {
-    return result == null
-        ? Results.NOT_APPLIED
-        : OperationResult.newBuilder()
-            .setResolve(
-                ResolveResult.newBuilder().setApplied(true).setResult(result).setIndex(index))
-            .build();
+  OperationResult toResolved(int entryVersion) {
+    if (result == null) {
+      return Results.NOT_APPLIED;
+    }
+    var resolved = ResolveResult.newBuilder().setApplied(true).setResult(result).setIndex(index);
+    if (entryVersion >= 2 && result.hasResolve()) {
+      // See Results.isResolve. The reply could be too deep for the node that forwards it.
+      resolved.getResultBuilder().getResolveBuilder().clearResult();
+    }
+    return OperationResult.newBuilder().setResolve(resolved).build();
   }
 }

@@ -8,7 +8,7 @@ package io.quorate.session;
  *     longer
  * @param maxResults the maximum number of retained results. An acknowledged result still counts
  *     while it shares a stored record with an unacknowledged one. Tombstones of canceled operations
- *     may raise the count to twice this limit.
+ *     may raise the count to twice this limit, and replays to about three times.
  * @param maxBytes the maximum total size of the retained results. The size is checked before each
  *     operation, so the last result may exceed the limit.
  */

@@ -11,6 +11,8 @@ import io.quorate.proto.v1.CloseSession;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.OpenSession;
 import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.RecordedRequest;
+import io.quorate.proto.v1.Replay;
 import io.quorate.proto.v1.Resolve;
 import io.quorate.proto.v1.SessionResult;
 import io.quorate.store.Batch;
@@ -57,6 +59,9 @@ public final class SessionTable {
 
   /** An upper bound on the stored size of a put result that has no previous value. */
   private static final int MAX_PUT_RESULT_BYTES = 128;
+
+  /** How far replays may exceed a session's limits. A full session can still take a full replay. */
+  private static final long REPLAY_FACTOR = 3;
 
   private static final int MAX_CACHED_SESSIONS = 10_000;
 
@@ -124,10 +129,7 @@ public final class SessionTable {
    * reveal which of the two conditions failed.
    */
   private boolean isUsable(Session session, Requester requester, Batch batch) {
-    if (usedSessions.add(session)) {
-      // This bounds the results that one entry loads. It must not depend on what is cached.
-      batch.budget().decode(session.results());
-    }
+    countLoad(session, batch);
     if (!session.aliveAt(batch.timeMs())) {
       return false;
     }
@@ -136,6 +138,16 @@ public final class SessionTable {
       onDenied.accept("session " + session.id);
     }
     return allowed;
+  }
+
+  /** Bounds the results that one entry loads. The count must not depend on what is cached. */
+  private void countLoad(Session session, Batch batch) {
+    if (usedSessions.add(session)) {
+      batch.budget().decode(session.results());
+      if (batch.version() >= 2) {
+        batch.budget().read(session.bytes);
+      }
+    }
   }
 
   private static void storeAcknowledged(Session session, Batch batch) {
@@ -204,6 +216,28 @@ public final class SessionTable {
     if (session != null && !session.header.ended()) {
       addResult(session, proposed.sequence(), result, batch);
     }
+  }
+
+  /** Returns why the sessions cannot take the results of a replay, or null if they can. */
+  public @Nullable OperationResult checkReplay(Replay replay, Batch batch, SessionLimits limits) {
+    for (RecordedRequest request : replay.getRequestsList()) {
+      Session session = find(request.getId().getSessionId(), batch);
+      if (session == null) {
+        continue;
+      }
+      countLoad(session, batch);
+      if (batch.budget().isExhausted()) {
+        return batch.budget().rejection();
+      }
+      if (session.results() >= REPLAY_FACTOR * limits.maxResults()
+          || session.bytes >= REPLAY_FACTOR * limits.maxBytes()) {
+        return Results.rejected(
+            ErrorCode.REFUSED,
+            "session %s has %s results of %s bytes, and cannot take more until its client acknowledges them"
+                .formatted(session.id, session.results(), session.bytes));
+      }
+    }
+    return null;
   }
 
   /**
@@ -326,7 +360,7 @@ public final class SessionTable {
       return stale(session, resolve.getSequence());
     }
     if (session.hasResult(resolve.getSequence())) {
-      return result(session, resolve.getSequence(), batch).toResolved();
+      return result(session, resolve.getSequence(), batch).toResolved(batch.version());
     }
     if (session.results() >= 2L * limits.maxResults()) {
       return Results.rejected(

@@ -1,6 +1,7 @@
 package io.quorate.store;
 
 import io.quorate.command.Bytes;
+import io.quorate.command.Entry;
 import io.quorate.store.BatchIndex.Slot;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -36,6 +37,7 @@ public final class Batch implements StateReader {
   private final Map<ColumnFamily, BatchIndex> slots = new EnumMap<>(ColumnFamily.class);
   private final List<Appended> appended = new ArrayList<>();
   private final WorkBudget budget = new WorkBudget();
+  private int version = Entry.VERSION;
   private long revision;
   private @Nullable Deque<Runnable> undo;
 
@@ -98,6 +100,15 @@ public final class Batch implements StateReader {
 
   public void setRevision(long next) {
     revision = next;
+  }
+
+  /** Returns the {@link Entry#version} whose rules apply. */
+  public int version() {
+    return version;
+  }
+
+  public void setVersion(int entryVersion) {
+    version = entryVersion;
   }
 
   public RecordHasher hasher() {

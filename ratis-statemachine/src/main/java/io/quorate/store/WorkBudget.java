@@ -82,6 +82,12 @@ public final class WorkBudget {
     used += SEEK;
   }
 
+  /** Postpones the entry's remaining operations, without affecting the limit of this one. */
+  public void fillEntry() {
+    usedBefore += ENTRY_UNITS * UNIT;
+    used += ENTRY_UNITS * UNIT;
+  }
+
   /** Returns whether the current operation has written enough to justify another log entry. */
   public boolean hasMadeProgress() {
     return recordsWritten * UNIT + bytesWritten * BYTE_WRITTEN >= MIN_PROGRESS;

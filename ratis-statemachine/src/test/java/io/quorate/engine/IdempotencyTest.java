@@ -222,11 +222,11 @@ class IdempotencyTest {
     var alice = keyed("a", PUT).by(Requester.of("alice", true));
     var inSession = new ProposedCommand(driver.openSession(), 1, 0, PUT);
     for (ProposedCommand lost : List.of(alice, inSession)) {
-      List<AppliedCommand> results = driver.entry(ProposedCommand.of(replayOf(lost, 1)), lost);
+      List<AppliedCommand> results = List.of(run(ProposedCommand.of(replayOf(lost, 1))), run(lost));
       assertEquals(
           new AppliedCommand(
               ORIGINAL.toBuilder().setRevision(results.getFirst().result().getRevision()).build(),
-              driver.index,
+              results.getFirst().index(),
               true),
           results.getLast());
     }
@@ -255,7 +255,7 @@ class IdempotencyTest {
     original.getTransactionBuilder().addResultsBuilder().getGetBuilder();
     var lost = keyed("a", PUT);
 
-    var results = driver.entry(ProposedCommand.of(replayOf(lost, 1, original.build())), lost);
+    var results = List.of(run(ProposedCommand.of(replayOf(lost, 1, original.build()))), run(lost));
 
     assertEquals(results.getFirst().stateRevision(), results.getLast().result().getRevision());
     assertEquals(discarded, results.getLast().stateRevision());

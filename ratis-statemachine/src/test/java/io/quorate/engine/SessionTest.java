@@ -11,10 +11,12 @@ import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.Command.ClientOperation;
+import io.quorate.command.Entry;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Results;
 import io.quorate.proto.v1.ErrorCode;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -322,16 +324,62 @@ class SessionTest extends EngineFixture {
       commands.add(new ProposedCommand(session, sequence, 0, resolve));
       if (sequence % perEntry == 0) {
         commands.add(ProposedCommand.of(PUT));
-        driver.entry(commands.toArray(ProposedCommand[]::new));
+        driver.engine.apply(1, ++driver.index, new Entry(1, 0, 0, commands, false, 0));
         commands.clear();
       }
     }
+    var resolved = driver.run(TestOperations.resolve(session, 49)).getResolve();
+    assertFalse(resolved.getResult().getResolve().hasResult(), "the reply is not nested");
     try (StateView view = driver.engine.view()) {
       var changes = view.changes(1, Integer.MAX_VALUE);
       assertEquals(view.operations(), changes.size());
       assertEquals(600 / perEntry, changes.stream().filter(it -> it.change().hasPut()).count());
       assertEquals(ErrorCode.TOO_LARGE, reason(view.recordedResult(session, 51).get().result()));
     }
+  }
+
+  @Test
+  void replaysCannotGrowASessionWithoutALimit() {
+    driver.run(new Command.Configure(0, 0, 0, 0, 2, 0));
+    long session = driver.openSession();
+    for (int sequence = 1; sequence <= 6; sequence++) {
+      assertTrue(driver.run(replay(session, sequence)).getTransaction().getSucceeded());
+    }
+    assertEquals(ErrorCode.REFUSED, reason(driver.run(replay(session, 7))));
+    assertEquals(6, retainedResults(session));
+
+    var logged = new Entry(1, 0, 0, List.of(ProposedCommand.of(replay(session, 7))), false, 0);
+    driver.engine.apply(1, ++driver.index, logged);
+    assertEquals(7, retainedResults(session), "an entry of version 1 keeps its result");
+  }
+
+  @Test
+  void aReplayIsTheLastOperationOfItsEntry() {
+    var replay = ProposedCommand.of(replay(driver.openSession(), 1));
+    assertEquals(Results.DEFERRED, driver.entry(replay, replay).getLast().result());
+  }
+
+  private Command replay(long session, long sequence) {
+    return TestOperations.of(
+        it -> {
+          var replay = it.getTransactionBuilder().getReplayBuilder();
+          replay.setEpoch(1).setNextChange(driver.engine.operations() + 1);
+          var request = replay.addRequestsBuilder().setResult(Results.DONE);
+          request.getIdBuilder().setSessionId(session).setSequence(sequence);
+        });
+  }
+
+  @Test
+  void oneEntryLoadsALimitedSizeOfSessions() {
+    driver.run(TestOperations.put(KEY, Bytes.wrap(new byte[1 << 20])));
+    var retries = new ArrayList<ProposedCommand>();
+    for (int i = 0; i < 16; i++) {
+      long session = driver.openSession();
+      driver.run(session, 1, 0, TestOperations.get(KEY));
+      retries.add(ProposedCommand.of(TestOperations.resolve(session, 2)));
+    }
+    var results = driver.entry(retries.toArray(ProposedCommand[]::new));
+    assertEquals(Results.DEFERRED, results.getLast().result());
   }
 
   @Test
