@@ -12,6 +12,7 @@ import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.DeleteRange;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Precondition;
+import io.quorate.proto.v1.RequestId;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WriteApi;
@@ -62,13 +63,35 @@ public record WriteValidator(int valueBytes) {
     }
   }
 
-  /** Rejects an operation whose result must not be recorded for retries. */
+  /** Rejects a request that would make the engine record something harmful for its retries. */
   private static void checkRecorded(ProposedCommand proposed) {
     // The recorded result would contain an earlier one, and could be nested without a limit.
     if (proposed.operation().hasResolve() && proposed.sessionId() != 0) {
       throw RequestException.invalid(
           "a resolve request cannot be sent within a session; set its own session_id and sequence"
               + " to 0, because it is safe to repeat");
+    }
+    // Every user may close a session, and could fill the disks with the results.
+    IdempotencyKey key = proposed.idempotencyKey();
+    if (proposed.operation().hasCloseSession() && key != null) {
+      throw RequestException.invalid(
+          "a request to close a session cannot have an idempotency key; it is safe to repeat");
+    }
+    for (var request : proposed.operation().getTransaction().getReplay().getRequestsList()) {
+      RequestId id = request.getId();
+      if (id.getUser().length() > Limits.AUTH_NAME_CHARS) {
+        throw RequestException.invalid(
+            "the user of a replayed request has %d characters, but at most %d are allowed"
+                .formatted(id.getUser().length(), Limits.AUTH_NAME_CHARS));
+      }
+      boolean isOwn =
+          key == null
+              ? id.getSessionId() == proposed.sessionId() && id.getSequence() == proposed.sequence()
+              : id.getIdempotencyKey().equals(key.key());
+      if (isOwn && proposed.requestId() != null) {
+        throw RequestException.invalid(
+            "a transaction cannot replay itself; use another sequence number or idempotency key");
+      }
     }
   }
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
 import io.quorate.command.Command.ClientOperation;
@@ -126,6 +127,21 @@ class WriteServiceTest {
     assertTrue(replies.get(0).join().hasToken());
     assertTrue(replies.get(2).join().hasToken());
     assertInstanceOf(RequestException.class, replies.get(1).exceptionNow());
+  }
+
+  @Test
+  void aReplayCannotNameItselfOrAnImpossibleUser() throws Exception {
+    String replay = "%s operation { transaction { replay { requests { id { %s } } } } }";
+    for (String text :
+        List.of(
+            replay.formatted("session_id: 1 sequence: 2", "session_id: 1 sequence: 2"),
+            replay.formatted("idempotency_key { key: 'k' }", "idempotency_key: 'k'"),
+            replay.formatted("", "idempotency_key: 'k' user: '" + "u".repeat(65) + "'"))) {
+      var failure = write(TextFormat.parse(text, WriteRequest.class)).exceptionNow();
+      assertEquals(ErrorCode.INVALID_ARGUMENT, ((RequestException) failure).error().getCode());
+    }
+    String valid = replay.formatted("session_id: 1 sequence: 3", "session_id: 1 sequence: 2");
+    assertTrue(write(TextFormat.parse(valid, WriteRequest.class)).join().hasToken());
   }
 
   @Test
