@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
  * needs. This table is the specification of access control; it is independent of the server's
  * rules.
  *
- * <p>Requests may contain placeholders, which {@link AccessControlIT} fills in: $LEASE and $SESSION
- * belong to the allowed user, $NEW is an unused name, $OLD is an existing collection, $GROUP is the
- * group's ID, and $SNAPSHOT is an open snapshot.
+ * <p>Requests may contain placeholders, which {@link AccessControlIT} fills in: $LEASE belongs to
+ * the allowed user, $NEW is an unused name, $OLD is an existing collection, $GROUP is the group's
+ * ID, and $SNAPSHOT is an open snapshot.
  */
 final class AccessCases {
   /** A permission, and the grant that gives it. */
@@ -96,9 +96,9 @@ final class AccessCases {
     write("lease_grant { ttl_ms: 600000 }", OK, WRITE_KEYS);
     write("lease_keep_alive { lease_id: $LEASE }", OK, WRITE_KEYS);
     write("lease_revoke { lease_id: $LEASE }", OK, WRITE_KEYS);
-    write("open_session {}", OK);
-    write("close_session { session_id: $SESSION }", OK);
-    write("resolve { session_id: $SESSION sequence: 1 }", OK);
+    // Opening a session needs any one of several permissions; see AccessControlIT.
+    write("close_session { session_id: 1 }", OK);
+    write("resolve { session_id: 1 sequence: 1 }", "SESSION_EXPIRED");
     read("get { key: 'a/k' }", READ_KEYS);
     read("multi_get { keys: 'other/k' keys: 'a/k' }", READ_KEYS);
     read("scan { start: 'a/' end: 'a0' }", READ_KEYS);

@@ -155,6 +155,7 @@ class AccessControlIT {
             ReadRequest.getDescriptor())
         .flatMap(message -> message.getRealOneofs().stream())
         .forEach(oneof -> untested.addAll(oneof.getFields()));
+    untested.remove(Operation.getDescriptor().findFieldByName("open_session"));
     List<String> requests = new ArrayList<>(PROBES);
     requests.add("GET /replica");
     for (Case test : cases) {
@@ -243,6 +244,22 @@ class AccessControlIT {
       }
     }
     assertEquals(List.of(), failures);
+  }
+
+  @Test
+  void onlyAUserWhoMayWriteCanStoreSessionsOrResults() {
+    var method = KvGrpc.getWriteMethod();
+    String open = "operation { open_session {} }";
+    String close = "idempotency_key { key: 'k' } operation { close_session {} }";
+    for (TestClient client : anonymous.values()) {
+      TestClient reader = client.with(user(Set.of(Need.READ_KEYS, Need.READ_DOCUMENTS)));
+      assertEquals("UNAUTHENTICATED", client.call(method, open).code());
+      assertEquals("PERMISSION_DENIED", reader.call(method, open).code());
+      assertEquals("INVALID_ARGUMENT", reader.call(method, close).code());
+      for (Need need : List.of(Need.WRITE_KEYS, Need.WRITE_DOCUMENTS, Need.ADMIN_COLLECTIONS)) {
+        assertEquals("OK", client.with(user(Set.of(need))).call(method, open).code());
+      }
+    }
   }
 
   @Test
@@ -671,7 +688,6 @@ class AccessControlIT {
     Map<String, Supplier<String>> values =
         Map.of(
             "$LEASE", () -> lease(owner.get()),
-            "$SESSION", () -> session(owner.get()),
             "$NEW", () -> "new" + NAMES.getAndIncrement(),
             "$OLD",
                 () ->

@@ -54,7 +54,9 @@ record PermissionCheck(Identity caller) {
       case TRANSACTION -> transaction(operation.getTransaction());
       // The state machine checks the owners of leases and sessions.
       case LEASE_GRANT, LEASE_KEEP_ALIVE, LEASE_REVOKE -> leases();
-      case OPEN_SESSION, CLOSE_SESSION, RESOLVE -> true;
+      case OPEN_SESSION ->
+          caller.permissions().writesAnything() || deny(WRITE, "any keys or collections");
+      case CLOSE_SESSION, RESOLVE -> true;
       case COMPACT -> range(WRITE, ByteString.EMPTY, ByteString.EMPTY);
       case CREATE_COLLECTION ->
           defineCollection(

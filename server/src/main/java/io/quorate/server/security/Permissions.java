@@ -71,6 +71,13 @@ final class Permissions {
     return admin || roles.stream().anyMatch(role -> !role.writable.isEmpty());
   }
 
+  boolean writesAnything() {
+    return writesAnyKey()
+        || roles.stream()
+            .flatMap(role -> role.collections.stream())
+            .anyMatch(grant -> includes(grant, Permission.WRITE));
+  }
+
   /** Returns whether a key may be accessed. {@code needed} is READ or WRITE. */
   boolean allowsKey(Permission needed, ByteString key) {
     return admin || prefixOf(needed, key) != null;
