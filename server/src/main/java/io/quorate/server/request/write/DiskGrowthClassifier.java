@@ -9,6 +9,7 @@ import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.Relation;
 import io.quorate.proto.v1.Transaction;
+import io.quorate.proto.v1.WriteRequest;
 import java.util.List;
 
 /**
@@ -17,6 +18,15 @@ import java.util.List;
  */
 final class DiskGrowthClassifier {
   private DiskGrowthClassifier() {}
+
+  static boolean needsSpace(WriteRequest write) {
+    Operation operation = write.getOperation();
+    // A result that is recorded for retries contains a copy of everything that the write has read.
+    boolean isRecorded = write.getSessionId() != 0 || write.hasIdempotencyKey();
+    return needsSpace(operation)
+        || operation.getTransaction().hasReplay()
+        || (isRecorded && has(OperationInfo.Effect.READ, operation));
+  }
 
   static boolean needsSpace(Operation operation) {
     if (!operation.hasTransaction()) {
@@ -29,8 +39,12 @@ final class DiskGrowthClassifier {
   }
 
   private static boolean stores(Operation operation) {
+    return has(OperationInfo.Effect.STORE, operation);
+  }
+
+  private static boolean has(OperationInfo.Effect effect, Operation operation) {
     return OperationInfo.steps(operation).stream()
-        .anyMatch(step -> OperationInfo.of(step).effect() == OperationInfo.Effect.STORE);
+        .anyMatch(step -> OperationInfo.of(step).effect() == effect);
   }
 
   /**

@@ -121,8 +121,7 @@ public final class WriteService implements WriteApi {
         ProposedCommand proposed =
             SessionAndLeaseIdGenerator.assignId(validator.decode(write)).by(requester);
         if (currentRejection.isPresent()
-            && (!currentRejection.get().growthOnly()
-                || DiskGrowthClassifier.needsSpace(write.getOperation()))) {
+            && (!currentRejection.get().growthOnly() || DiskGrowthClassifier.needsSpace(write))) {
           replies.add(reject(write, proposed, currentRejection.get(), call, replyExecutor));
           continue;
         }

@@ -9,8 +9,11 @@ import io.quorate.proto.v1.LeaseRevoke;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.Transaction;
+import io.quorate.proto.v1.WriteRequest;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class DiskGrowthClassifierTest {
   @Test
@@ -52,6 +55,19 @@ class DiskGrowthClassifierTest {
             claim.replace("'v'", "'" + "v".repeat(4097) + "'"))) {
       assertGrows(true, TextFormat.parse(other, Operation.class).toBuilder());
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "true, session_id: 1 operation { transaction { otherwise { get {} } } }",
+    "true, idempotency_key {} operation { get_range {} }",
+    "true, operation { transaction { replay {} } }",
+    "false, operation { transaction { then { delete {} } otherwise { get {} } } }",
+    "false, session_id: 1 operation { delete { return_previous: true } }"
+  })
+  void aRecordedCopyOfStoredDataNeedsSpace(boolean expected, String write) throws Exception {
+    assertEquals(
+        expected, DiskGrowthClassifier.needsSpace(TextFormat.parse(write, WriteRequest.class)));
   }
 
   private static void assertGrows(boolean expected, Operation.Builder operation) {
