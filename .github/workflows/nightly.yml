@@ -33,6 +33,7 @@ jobs:
           - { job: workarounds, runner: ubuntu-24.04 }
           - { job: soak, runner: ubuntu-24.04 }
           - { job: recall, runner: ubuntu-24.04 }
+          - { job: sequences, runner: ubuntu-24.04 }
           # The fuzzers' output is not published, because it quotes inputs that may exploit a bug in a library.
           - { job: fuzz, runner: ubuntu-24.04, output: /dev/null }
           - { job: packages, runner: [self-hosted, linux, x64, debian-12] }
