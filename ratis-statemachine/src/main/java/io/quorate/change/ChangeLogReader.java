@@ -13,9 +13,9 @@ import io.quorate.proto.internal.v1.ChangeSummaries;
 import io.quorate.proto.internal.v1.ChangeSummary;
 import io.quorate.proto.internal.v1.Changes;
 import io.quorate.store.ColumnFamily;
-import io.quorate.store.CorruptStateException;
 import io.quorate.store.Keyspace;
 import io.quorate.store.StateReader;
+import io.quorate.store.UnreadableRecordException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -146,7 +146,7 @@ public final class ChangeLogReader {
     try {
       return decoder.decode(stored.array());
     } catch (InvalidProtocolBufferException e) {
-      throw new CorruptStateException(
+      throw new UnreadableRecordException(
           "change " + Keyspace.changeCounter(key) + " cannot be read: " + e.getMessage());
     }
   }

@@ -12,9 +12,9 @@ import io.quorate.proto.v1.Fields;
 import io.quorate.store.Batch;
 import io.quorate.store.BigEndianLongs;
 import io.quorate.store.ColumnFamily;
-import io.quorate.store.CorruptStateException;
 import io.quorate.store.Hash128;
 import io.quorate.store.StateReader;
+import io.quorate.store.UnreadableRecordException;
 import io.quorate.store.WorkBudget;
 import java.io.IOException;
 import java.util.Set;
@@ -84,7 +84,7 @@ record DocumentRecord(
               Fields.getDescriptor(), CodedInputStream.newInstance(metadata.array()));
       return 3L * metadata.size() + objects * DecodedSizeEstimator.OBJECT_BYTES;
     } catch (IOException e) {
-      throw new CorruptStateException("a document cannot be read: " + e.getMessage());
+      throw new UnreadableRecordException("a document cannot be read: " + e.getMessage());
     }
   }
 
@@ -103,7 +103,7 @@ record DocumentRecord(
     try {
       return Fields.parseFrom(metadata.array());
     } catch (InvalidProtocolBufferException e) {
-      throw new CorruptStateException("a document cannot be read: " + e.getMessage());
+      throw new UnreadableRecordException("a document cannot be read: " + e.getMessage());
     }
   }
 
@@ -135,7 +135,7 @@ record DocumentRecord(
         budget.decode(1);
       }
     } catch (IOException e) {
-      throw new CorruptStateException("a document cannot be read: " + e.getMessage());
+      throw new UnreadableRecordException("a document cannot be read: " + e.getMessage());
     }
     Fields fields = selected.build();
     budget.compare(MetadataValueOrder.count(fields), fields.getSerializedSize());

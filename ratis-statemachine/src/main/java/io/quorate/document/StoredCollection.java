@@ -11,9 +11,9 @@ import io.quorate.proto.v1.Fields;
 import io.quorate.store.Batch;
 import io.quorate.store.BigEndianLongs;
 import io.quorate.store.ColumnFamily;
-import io.quorate.store.CorruptStateException;
 import io.quorate.store.Keyspace;
 import io.quorate.store.StateReader;
+import io.quorate.store.UnreadableRecordException;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -36,7 +36,7 @@ record StoredCollection(long number, Collection options) {
       return new StoredCollection(
           BigEndianLongs.get(stored.array(), 0), Collection.parseFrom(stored.from(8).array()));
     } catch (InvalidProtocolBufferException e) {
-      throw new CorruptStateException("a collection cannot be read: " + e.getMessage());
+      throw new UnreadableRecordException("a collection cannot be read: " + e.getMessage());
     }
   }
 

@@ -13,9 +13,9 @@ import io.quorate.proto.v1.RecordedRequest;
 import io.quorate.proto.v1.RequestId;
 import io.quorate.store.Batch;
 import io.quorate.store.ColumnFamily;
-import io.quorate.store.CorruptStateException;
 import io.quorate.store.Keyspace;
 import io.quorate.store.StateReader;
+import io.quorate.store.UnreadableRecordException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -132,7 +132,7 @@ public final class IdempotencyTable {
       try {
         return new Stored(expiresMs, index, Bytes.wrap(hash), OperationResult.parseFrom(record));
       } catch (InvalidProtocolBufferException e) {
-        throw new CorruptStateException(
+        throw new UnreadableRecordException(
             "cannot decode the result of an idempotency key: " + e.getMessage());
       }
     }

@@ -8,9 +8,9 @@ import io.quorate.command.Bytes;
 import io.quorate.command.Results;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.OperationResult;
-import io.quorate.store.CorruptStateException;
 import io.quorate.store.Hash128;
 import io.quorate.store.Keyspace;
+import io.quorate.store.UnreadableRecordException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -140,14 +140,15 @@ record ResultRecord(Bytes key, List<Long> sequences, int bytes, Hash128 hash) {
       }
       buffer.position(buffer.position() + length);
     }
-    throw new CorruptStateException("session result record has no result for sequence " + sequence);
+    throw new UnreadableRecordException(
+        "session result record has no result for sequence " + sequence);
   }
 
   private static RecordedResult recorded(long index, ByteBuffer result) {
     try {
       return new RecordedResult(index, parse(UnsafeByteOperations.unsafeWrap(result)));
     } catch (InvalidProtocolBufferException e) {
-      throw new CorruptStateException("cannot decode a session result: " + e.getMessage());
+      throw new UnreadableRecordException("cannot decode a session result: " + e.getMessage());
     }
   }
 

@@ -8,7 +8,8 @@ public abstract sealed class StorageException extends RuntimeException
     permits CorruptStateException,
         StorageFullException,
         StorageFailedException,
-        UnknownFormatException {
+        UnknownFormatException,
+        UnreadableRecordException {
   private static final long serialVersionUID = 1;
 
   StorageException(String message) {
