@@ -1,6 +1,7 @@
 package io.quorate.command;
 
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * A Raft log entry. It contains commands from any number of clients, which are applied in order as
@@ -63,11 +64,15 @@ public record Entry(
    * contains only such commands.
    */
   public Entry withoutData() {
-    List<ProposedCommand> clusterCommands =
-        commands.stream().filter(proposed -> !proposed.command().isDataCommand()).toList();
-    return clusterCommands.size() == commands.size()
+    return filter(proposed -> !proposed.command().isDataCommand());
+  }
+
+  /** Returns an entry with only the matching commands, which is this one if all of them match. */
+  public Entry filter(Predicate<ProposedCommand> keep) {
+    List<ProposedCommand> kept = commands.stream().filter(keep).toList();
+    return kept.size() == commands.size()
         ? this
-        : new Entry(version, timeMs, wallMs, clusterCommands, tentative, revisionBase);
+        : new Entry(version, timeMs, wallMs, kept, tentative, revisionBase);
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.quorate.cli.backup;
 
+import io.quorate.cli.DirectoryOwner;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
 import io.quorate.cli.Terminal;

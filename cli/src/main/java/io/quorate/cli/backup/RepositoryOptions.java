@@ -1,5 +1,6 @@
 package io.quorate.cli.backup;
 
+import io.quorate.cli.DirectoryOwner;
 import io.quorate.harness.text.CliCommandName;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.ProgressListener;

@@ -16,15 +16,17 @@ import picocli.CommandLine.Option;
 
 /**
  * Groups the {@code quorate recover} subcommands, which recover a cluster from a permanent loss of
- * quorum.
+ * quorum, or from a log entry that halts its nodes.
  */
 @Command(
     name = "recover",
-    description = "Recovers a cluster that has permanently lost a majority of its voters.",
+    description =
+        "Recovers a cluster from a lost majority, or from an entry that no node can apply.",
     subcommands = {
       RecoverCommand.RecoverPlanCommand.class,
       RecoverCommand.RecoverApplyCommand.class,
-      RecoverCommand.RecoverVerifyCommand.class
+      RecoverCommand.RecoverVerifyCommand.class,
+      RecoverSkipCommand.class
     })
 public final class RecoverCommand extends CommandGroup {
 

@@ -1,13 +1,16 @@
 package io.quorate.server.ratis;
 
+import io.quorate.command.TermIndex;
 import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.Role;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.CorruptStateException;
+import io.quorate.store.StateReplacedException;
 import io.quorate.store.StorageException;
 import io.quorate.store.StorageFullException;
+import io.quorate.store.UnreadableRecordException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -28,6 +31,7 @@ import org.slf4j.LoggerFactory;
  *   <li>The disk is full: the division is stopped immediately so that another node can become the
  *       leader. It is restarted in the same process once space is available.
  *   <li>The local state is corrupt: the node halts, reports the file, and serves no requests.
+ *   <li>An entry fails twice although the storage works: the node halts until it is restarted.
  *   <li>The role does not match the configuration, or the division closed for any other reason: the
  *       division is restarted.
  *   <li>The node was removed from the configuration: the division is stopped and the removal is
@@ -48,6 +52,10 @@ public final class RaftMemberSupervisor implements AutoCloseable {
   public static final String RESYNC_ADVICE =
       "This node has stopped serving requests. To replace its data with the leader's, run: quorate"
           + " replication resync NODE";
+
+  private static final String FAILED_ENTRY_ADVICE =
+      "No file is known to be damaged, and the other nodes may fail in the same way; see \"Entry"
+          + " that no node can apply\" in docs/runbooks/outages.md";
 
   /** The {@link #stopReason} while the snapshot of a full sync is being installed. */
   public static final String FULL_SYNC = "this node is installing the snapshot of a full sync";
@@ -79,6 +87,9 @@ public final class RaftMemberSupervisor implements AutoCloseable {
    * file (reserved space) has been deleted. -1 means that no segment may be deleted.
    */
   private long deletableLogIndex = -1;
+
+  /** The position before the last entry that failed for a reason other than storage. */
+  private @Nullable TermIndex failedAfter;
 
   private volatile @Nullable String stopReason;
 
@@ -244,6 +255,15 @@ public final class RaftMemberSupervisor implements AutoCloseable {
     if (cause instanceof CorruptStateException corrupt) {
       state.halt(corrupt.getMessage() + ". " + RESYNC_ADVICE);
       stop("corrupted state");
+    } else if (failure != null
+        && cause != null
+        && isCausedByEntry(cause)
+        && hasFailedHereBefore()) {
+      // The halt is not recorded, so that a restart with a fixed release or a repaired log ends it.
+      String reason = failure.getMessage() + ". " + FAILED_ENTRY_ADVICE;
+      LOG.error("this node halts: {}", reason);
+      state.retire(reason);
+      stop("failed entry");
     } else if (cause instanceof StorageFullException
         || division.logIsFull()
         || state.diskFullReason().isPresent()
@@ -273,6 +293,19 @@ public final class RaftMemberSupervisor implements AutoCloseable {
       recoveringSince = nanoTime.getAsLong();
       stop(problem);
     }
+  }
+
+  /** Returns whether a failure to apply an entry is due to the entry, rather than to this node. */
+  public static boolean isCausedByEntry(Throwable cause) {
+    return cause instanceof UnreadableRecordException
+        || !(cause instanceof StorageException || cause instanceof StateReplacedException);
+  }
+
+  /** Records that the next entry has failed, and returns whether it did so before the restart. */
+  private boolean hasFailedHereBefore() {
+    TermIndex before = failedAfter;
+    failedAfter = state.applied();
+    return failedAfter.equals(before);
   }
 
   /**

@@ -157,13 +157,16 @@ record StateMachineCallbacks(
 
   @Override
   public void applyFailed(TermIndex position, Throwable cause) {
+    String reason = RaftExceptionTranslator.firstLine(cause);
+    // A bug report needs the stack trace, but a storage failure does not.
+    Throwable trace = RaftMemberSupervisor.isCausedByEntry(cause) ? cause : null;
+    LOG.error("entry at {} could not be applied: {}", position, reason, trace);
     // Treat a JVM Error as fatal, because applying the entry again would throw the same Error.
     if (cause instanceof java.lang.Error) {
       fatalErrors.uncaughtException(Thread.currentThread(), cause);
     }
-    division.applyFailed(cause);
-    String reason = RaftExceptionTranslator.firstLine(cause);
-    LOG.error("entry {} could not be applied: {}", position, reason);
+    String message = "entry at %s could not be applied: %s".formatted(position, reason);
+    division.applyFailed(new IllegalStateException(message, cause));
     division.onFailure("this node failed to apply a log entry: " + reason);
   }
 

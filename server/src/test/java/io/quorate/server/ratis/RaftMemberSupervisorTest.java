@@ -4,6 +4,7 @@ import static io.quorate.server.cluster.FakeReplicator.peer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
 import io.quorate.server.cluster.FakeReplicator;
 import io.quorate.server.raft.Leadership;
@@ -394,6 +395,21 @@ class RaftMemberSupervisorTest {
         reason.startsWith("000012.sst is damaged. ")
             && reason.endsWith(RaftMemberSupervisor.RESYNC_ADVICE),
         reason);
+    assertEquals(List.of(), pollAfter(60_000));
+  }
+
+  @Test
+  void haltsTheNodeIfTheSameEntryFailsAgainAfterARestart() throws IOException {
+    for (long applied : List.of(5, 6, 6)) {
+      assertEquals(null, state.haltReason());
+      pollAfter(60_000);
+      state.applied(new TermIndex(1, applied));
+      division.failureReason = Optional.of("an entry could not be applied");
+      division.applyFailure = new IllegalStateException("entry 7", new NullPointerException());
+      assertEquals(List.of("stop"), pollAfter(0));
+      division.failureReason = Optional.empty();
+    }
+    assertTrue(String.valueOf(state.haltReason()).matches("entry 7.*no node can apply.*"));
     assertEquals(List.of(), pollAfter(60_000));
   }
 

@@ -2,10 +2,12 @@ package io.quorate.server.ratis.log;
 
 import com.google.protobuf.CodedInputStream;
 import io.quorate.command.TermIndex;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.zip.CRC32C;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /**
  * One entry in a log segment file. On disk it consists of a varint length, a serialized Ratis
@@ -39,6 +41,16 @@ record LogRecord(TermIndex position, ByteBuffer entry, int endOffset) {
       }
     }
     return Optional.empty();
+  }
+
+  /** Returns the bytes that store an entry in a segment. */
+  static byte[] encode(LogEntryProto entry) throws IOException {
+    var record = new ByteArrayOutputStream();
+    entry.writeDelimitedTo(record);
+    CRC32C crc = new CRC32C();
+    crc.update(record.toByteArray());
+    record.write(ByteBuffer.allocate(CHECKSUM_BYTES).putInt((int) crc.getValue()).array());
+    return record.toByteArray();
   }
 
   /** Returns the record at the offset, or empty if there is no intact record there. */

@@ -26,7 +26,7 @@ import java.util.function.Consumer;
  */
 /** Reads one segment of the Raft log and determines where its intact records end. */
 final class LogSegmentScan {
-  private static final byte[] HEADER = "RaftLog1".getBytes(StandardCharsets.US_ASCII);
+  static final byte[] HEADER = "RaftLog1".getBytes(StandardCharsets.US_ASCII);
   static final int HEADER_BYTES = HEADER.length;
   private static final int SECTOR_BYTES = 512;
 

@@ -1,9 +1,10 @@
 package io.quorate.server.ratis.log;
 
 import io.quorate.command.Entry;
+import io.quorate.command.EntryCodec;
 import io.quorate.command.TermIndex;
-import io.quorate.ratis.QuorateStateMachine;
 import io.quorate.store.DurableFiles;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -13,8 +14,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
-/** Reads and truncates the files of a Raft log while Ratis does not have it open. */
+/** Reads and changes the files of a Raft log while Ratis does not have it open. */
 public final class OfflineLogEditor {
   private OfflineLogEditor() {}
 
@@ -85,6 +87,15 @@ public final class OfflineLogEditor {
   /** Passes each command entry above the index to the consumer, oldest first. */
   public static void forEachAfter(Path current, long index, BiConsumer<TermIndex, Entry> consumer)
       throws IOException {
+    forEachEncoded(
+        current,
+        index,
+        (position, encoded) -> consumer.accept(position, EntryCodec.decode(encoded)));
+  }
+
+  /** Like {@link #forEachAfter}, but does not decode the entries. */
+  public static void forEachEncoded(
+      Path current, long index, BiConsumer<TermIndex, byte[]> consumer) throws IOException {
     readAfter(
         current,
         index,
@@ -92,9 +103,31 @@ public final class OfflineLogEditor {
           if (entry.hasStateMachineLogEntry()) {
             consumer.accept(
                 new TermIndex(entry.getTerm(), entry.getIndex()),
-                QuorateStateMachine.decode(entry));
+                entry.getStateMachineLogEntry().getLogData().toByteArray());
           }
         });
+  }
+
+  /** Atomically replaces the commands of the entry at an index, which keeps its position. */
+  public static void replace(Path current, long index, byte[] encoded) throws IOException {
+    LogSegmentFile segment =
+        LogSegmentFile.scan(current).reversed().stream()
+            .filter(candidate -> candidate.start() <= index)
+            .findFirst()
+            .orElseThrow();
+    var content = new ByteArrayOutputStream();
+    content.write(LogSegmentScan.HEADER);
+    for (LogRecord record : LogSegmentScan.records(segment)) {
+      LogEntryProto.Builder entry = LogEntryProto.parseFrom(record.entry()).toBuilder();
+      if (entry.getIndex() == index) {
+        entry.getStateMachineLogEntryBuilder().setLogData(ByteString.copyFrom(encoded));
+      }
+      content.write(LogRecord.encode(entry.build()));
+    }
+    // Ratis would take a temporary file in its directory for a segment.
+    Path temporary = current.resolveSibling("rewritten-segment");
+    DurableFiles.replace(temporary, content.toByteArray());
+    DurableFiles.rename(temporary, segment.file());
   }
 
   private static void readAfter(Path current, long index, Consumer<LogEntryProto> consumer)

@@ -152,8 +152,8 @@ public final class LocalState implements StateAccess {
   }
 
   /**
-   * Stops serving this node's data because it is obsolete. In contrast, {@link #halt} is used when
-   * the data is corrupt.
+   * Stops serving this node's data because it is obsolete or cannot be kept current. In contrast,
+   * {@link #halt} is used when the data is corrupt, and lasts beyond a restart.
    */
   public void retire(String reason) {
     synchronized (lock) {

@@ -1,6 +1,5 @@
-package io.quorate.cli.backup;
+package io.quorate.cli;
 
-import io.quorate.cli.CommandFailure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -9,11 +8,11 @@ import java.nio.file.Path;
  * Keeps root from writing to another user's data directory or backup repository. The command would
  * succeed, but the nodes would later fail on the files that it had created.
  */
-final class DirectoryOwner {
+public final class DirectoryOwner {
   private DirectoryOwner() {}
 
   /** Refuses the command if it runs as root and could write to another user's directory. */
-  static void check(Path directory) throws IOException {
+  public static void check(Path directory) throws IOException {
     if (!"root".equals(System.getProperty("user.name")) || !Files.isWritable(directory)) return;
     var owner = Files.getOwner(directory).getName();
     if (!owner.equals("root")) {
