@@ -214,10 +214,13 @@ class PeerTlsIT {
   @Test
   void aHostCertificateIsValidOnlyAtItsOwnAddress() throws Exception {
     CertifiedKey moved = selfSigned("EC", 256, "SHA256withECDSA", "192.0.2.7");
+    CertifiedKey own = selfSigned("EC", 256, "SHA256withECDSA", "127.0.0.1");
+    files.write("peer", own);
     Path peerCa = files.certificate("peers");
-    Files.writeString(
-        peerCa, Pem.encode(ca.anchors().and(new TrustAnchors(moved.chain())).certificates()));
-    n1.set("tls.peer_ca_path", peerCa);
+    Files.writeString(peerCa, Pem.encode(List.of(own.certificate(), moved.certificate())));
+    n1.set("tls.peer_ca_path", peerCa).set("tls.node_names", "host");
+    n1.set("tls.peer_cert_path", files.certificate("peer"))
+        .set("tls.peer_key_path", files.key("peer"));
     listen(TlsMode.REQUIRE);
     ManagedChannel channel = connect(moved);
     assertDenied("is not valid for node n2", hello(channel));
@@ -284,7 +287,7 @@ class PeerTlsIT {
   }
 
   private CertificateAuthority newCa() {
-    return CertificateAuthority.create("test", expiry);
+    return CertificateAuthority.create("quorate", expiry);
   }
 
   /** Replaces the certificate of a node and the CA that it trusts. */
@@ -375,8 +378,8 @@ class PeerTlsIT {
     return call(channel, NodeGrpc.getHelloMethod(), request);
   }
 
-  private static <Q, R> Status call(
-      Channel channel, MethodDescriptor<Q, R> method, @Nullable Q request) throws Exception {
+  static <Q, R> Status call(Channel channel, MethodDescriptor<Q, R> method, @Nullable Q request)
+      throws Exception {
     var closed = new CompletableFuture<Status>();
     ClientCall<Q, R> call = channel.newCall(method, CallOptions.DEFAULT);
     call.start(

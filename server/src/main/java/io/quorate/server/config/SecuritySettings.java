@@ -65,6 +65,15 @@ public final class SecuritySettings {
           SettingDefault.Derived.sameAs(TLS_CA),
           "The CA certificates that issue peer certificates.");
 
+  public static final Setting<List<String>> TLS_NODE_NAMES =
+      GROUP.constant(
+          "tls.node_names",
+          SettingTypes.CERTIFICATE_NAMES,
+          List.of(),
+          "The common names of the nodes' certificates, if those do not have OU=quorate-node. A"
+              + " certificate without a common name is listed by its first host. If empty, the"
+              + " names in members are used.");
+
   public static final Setting<TlsMode> TLS_MODE =
       GROUP.declare(
           "tls.mode",

@@ -117,6 +117,9 @@ final class SettingTypes {
   static final SettingType<List<Address>> ADDRESSES =
       listOf("host:port, such as 10.0.0.1:7400,10.0.0.2:7400", Address::parse);
 
+  static final SettingType<List<String>> CERTIFICATE_NAMES =
+      listOf("common names", text("a name", name -> !name.isEmpty()).parse());
+
   static final SettingType<List<String>> HOSTS = listOf("host names without ports", HOST.parse());
 
   private SettingTypes() {}

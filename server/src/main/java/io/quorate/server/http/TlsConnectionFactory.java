@@ -45,7 +45,7 @@ final class TlsConnectionFactory extends SslConnectionFactory {
         new TlsContextCache<>(
             security,
             NodeCertificates::server,
-            NodeCertificates::acceptAnchors,
+            NodeCertificates::acceptTrust,
             (keys, trust, _) -> newContext(keys, trust));
     SslContextFactory.Server tls = getSslContextFactory();
     tls.setSslContext(contexts.current());

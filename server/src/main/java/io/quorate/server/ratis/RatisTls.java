@@ -46,7 +46,7 @@ final class RatisTls {
         new TlsContextCache<>(
             security,
             NodeCertificates::peer,
-            NodeCertificates::peerCa,
+            NodeCertificates::raftTrust,
             (keys, trust, needsJdk) ->
                 build(
                     SslContextBuilder.forClient().keyManager(keys).trustManager(trust), needsJdk));
@@ -57,7 +57,7 @@ final class RatisTls {
     return new TlsContextCache<>(
         security,
         NodeCertificates::peer,
-        NodeCertificates::peerCa,
+        NodeCertificates::raftTrust,
         (keys, trust, needsJdk) ->
             build(
                 SslContextBuilder.forServer(keys)

@@ -48,7 +48,7 @@ public final class GrpcTls {
         new TlsContextCache<>(
             security,
             NodeCertificates::peer,
-            NodeCertificates::dialAnchors,
+            NodeCertificates::dialTrust,
             (keys, trust, needsJdk) ->
                 build(
                     SslContextBuilder.forClient().keyManager(keys).trustManager(trust), needsJdk));
@@ -61,7 +61,7 @@ public final class GrpcTls {
     return new TlsContextCache<>(
         security,
         NodeCertificates::server,
-        NodeCertificates::acceptAnchors,
+        NodeCertificates::acceptTrust,
         (keys, trust, needsJdk) ->
             build(
                 SslContextBuilder.forServer(keys)

@@ -3,6 +3,7 @@ package io.quorate.server.security;
 import static io.quorate.server.config.SecuritySettings.TLS_CA;
 import static io.quorate.server.config.SecuritySettings.TLS_CERT;
 import static io.quorate.server.config.SecuritySettings.TLS_KEY;
+import static io.quorate.server.config.SecuritySettings.TLS_NODE_NAMES;
 import static io.quorate.server.config.SecuritySettings.TLS_PEER_CA;
 import static io.quorate.server.config.SecuritySettings.TLS_PEER_CERT;
 import static io.quorate.server.config.SecuritySettings.TLS_PEER_KEY;
@@ -21,6 +22,7 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import javax.net.ssl.X509ExtendedTrustManager;
 
@@ -156,12 +158,18 @@ public final class NodeCertificates {
         peer,
         file,
         config.get(TLS_PEER_CA));
-    List<String> members = config.members().stream().map(InitialMember::name).toList();
+    List<String> members = memberNames();
     if (!isFor(certificate, config.nodeName(), config.advertiseHost(), members::contains)) {
       throw invalid(
           file,
           "was issued to node %s, but node.name is %s; use this node's own certificate"
               .formatted(nameOf(certificate), config.nodeName()));
+    }
+    boolean mayBeShared =
+        config.members().stream()
+            .allMatch(other -> isFor(certificate, other.name(), other.host(), members::contains));
+    if (!isMarked(certificate) && !isListed(certificate) && !mayBeShared) {
+      throw invalid(file, unlisted(certificate));
     }
   }
 
@@ -243,7 +251,7 @@ public final class NodeCertificates {
   }
 
   /** Returns the CAs whose certificates the gRPC and HTTP ports accept in a handshake. */
-  public TrustAnchors acceptAnchors() {
+  private TrustAnchors acceptAnchors() {
     return clientCa.and(peerCa);
   }
 
@@ -259,43 +267,113 @@ public final class NodeCertificates {
         || Certificates.needJdkProvider(acceptAnchors().certificates());
   }
 
-  /**
-   * Returns whether any server certificate from the client CA can act as a node, because the
-   * subject of this node's certificate has no attribute to compare.
-   */
-  boolean admitsAnyServerAsNode() {
-    return rejection(clientTrust, peer.chain(), false).isEmpty()
-        && !peerCa.certificates().equals(List.of(peer.certificate()))
-        && Certificates.organizations(peer.certificate()).isEmpty()
-        && nodeUnits(peer.certificate()).isEmpty();
+  /** Returns the trust manager of the gRPC and HTTP ports. */
+  public X509ExtendedTrustManager acceptTrust() {
+    return new ExplainingTrustManager(acceptAnchors().trustManager(), _ -> Optional.empty());
   }
 
-  /** Returns the current identity of a chain whose key was verified in a handshake. */
+  /** Returns the trust manager of Raft connections, which accepts only a node as their server. */
+  public X509ExtendedTrustManager raftTrust() {
+    return new ExplainingTrustManager(peerTrust, this::whyNotNode);
+  }
+
+  /**
+   * Returns the trust manager of connections to the gRPC ports of other nodes. Where nodes have
+   * separate peer certificates, those ports present a certificate that proves only its hosts.
+   */
+  public X509ExtendedTrustManager dialTrust() {
+    return new ExplainingTrustManager(
+        dialAnchors().trustManager(),
+        server.chain().equals(peer.chain()) ? this::whyNotNodeOrMirror : _ -> Optional.empty());
+  }
+
+  /** Returns a warning if only the default of {@code tls.node_names} identifies other nodes. */
+  Optional<String> nodeNamesWarning() {
+    X509Certificate own = peer.certificate();
+    return Certificates.units(own).contains(Certificates.NODE_UNIT)
+            || !config.get(TLS_NODE_NAMES).isEmpty()
+            || Certificates.hosts(own).stream().anyMatch(host -> host.startsWith("*."))
+        ? Optional.empty()
+        : Optional.of(
+            "this node's certificate does not have OU=quorate-node, so it accepts only its own certificate and the names in members %s as nodes; if the cluster has other members, list all of them in tls.node_names"
+                .formatted(memberNames()));
+  }
+
+  /**
+   * Returns the current identity of a chain whose key was verified in a handshake. It depends
+   * neither on the users nor on the current members, which a node that is behind does not know.
+   */
   Credentials identify(List<X509Certificate> chain) {
     X509Certificate leaf = chain.getFirst();
-    boolean fromClientCa = rejection(clientTrust, chain, false).isEmpty();
-    boolean isNode =
-        Certificates.allowsServerAuth(leaf)
-            && !Certificates.hosts(leaf).isEmpty()
-            && (!fromClientCa || hasSameOrganization(leaf, peer.certificate()))
-            && rejection(peerTrust, chain, false).isEmpty();
-    if (Certificates.isMirror(leaf) && !(isNode && isOwn(leaf))) {
-      // A mirror of another cluster must not become the user that has its name.
-      return isNode ? new Credentials.MirrorCertificate(nameOf(leaf)) : Credentials.ANONYMOUS;
+    if (whyNotNodeOrMirror(chain).isEmpty()) {
+      return isOtherMirror(leaf)
+          ? new Credentials.MirrorCertificate(nameOf(leaf))
+          : new Credentials.NodeCertificate(nameOf(leaf), leaf);
     }
-    if (isNode) {
-      return new Credentials.NodeCertificate(nameOf(leaf), leaf);
-    }
-    return fromClientCa
+    // A mirror of another cluster must not become the user that has its name.
+    return !Certificates.isMirror(leaf) && rejection(clientTrust, chain, false).isEmpty()
         ? new Credentials.ClientCertificate(Certificates.commonName(leaf).orElse(""))
         : Credentials.ANONYMOUS;
   }
 
-  /** A mirror's certificate is a node certificate on that mirror, also after it was renewed. */
+  /** Returns why a chain is not a node's, as a clause that follows "the certificate". */
+  Optional<String> whyNotNode(List<X509Certificate> chain) {
+    return whyNotNodeOrMirror(chain)
+        .or(
+            () ->
+                Optional.of("is a mirror certificate, which can only read the log")
+                    .filter(_ -> isOtherMirror(chain.getFirst())));
+  }
+
+  private Optional<String> whyNotNodeOrMirror(List<X509Certificate> chain) {
+    X509Certificate leaf = chain.getFirst();
+    if (!Certificates.allowsServerAuth(leaf) || Certificates.hosts(leaf).isEmpty()) {
+      return Optional.of("is a client certificate, which lacks serverAuth or a host");
+    }
+    Optional<String> untrusted = rejection(peerTrust, chain, false);
+    if (untrusted.isPresent()) {
+      return untrusted.map("is not trusted by the peer CA: "::concat);
+    }
+    // One CA may certify several clusters, whose nodes have the same names.
+    if (!hasSameOrganization(leaf, peer.certificate())) {
+      return Optional.of(
+          "does not have the O and OU of " + peer.certificate().getSubjectX500Principal());
+    }
+    return isMarked(leaf) || isListed(leaf) || isOwn(leaf)
+        ? Optional.empty()
+        : Optional.of(unlisted(leaf));
+  }
+
+  private static boolean isMarked(X509Certificate leaf) {
+    return Certificates.units(leaf).contains(Certificates.NODE_UNIT) || Certificates.isMirror(leaf);
+  }
+
+  private boolean isListed(X509Certificate leaf) {
+    List<String> listed = config.get(TLS_NODE_NAMES);
+    return listed.isEmpty()
+        ? Certificates.commonName(leaf).filter(memberNames()::contains).isPresent()
+        : listed.contains(nameOf(leaf));
+  }
+
+  private static String unlisted(X509Certificate leaf) {
+    return "has neither OU=quorate-node nor a name from tls.node_names (by default, from members); if it belongs to a node, list \"%s\" and the other nodes' names in tls.node_names on every node"
+        .formatted(nameOf(leaf));
+  }
+
+  private List<String> memberNames() {
+    return config.members().stream().map(InitialMember::name).toList();
+  }
+
+  /** A mirror's certificate is a node certificate only on that mirror. */
+  private boolean isOtherMirror(X509Certificate leaf) {
+    return Certificates.isMirror(leaf) && !isOwn(leaf);
+  }
+
+  /** Returns whether a certificate is this node's, which nodes may share, or a renewal of it. */
   private boolean isOwn(X509Certificate leaf) {
     X509Certificate own = peer.certificate();
     return leaf.getSubjectX500Principal().equals(own.getSubjectX500Principal())
-        && Certificates.hosts(leaf).equals(Certificates.hosts(own));
+        && Set.copyOf(Certificates.hosts(leaf)).equals(Set.copyOf(Certificates.hosts(own)));
   }
 
   private static boolean hasSameOrganization(X509Certificate a, X509Certificate b) {

@@ -72,7 +72,7 @@ public final class PeerVerifier {
   public Call startCall(
       String method, @Nullable SocketAddress remote, @Nullable SSLSession session) {
     var call = new Call(method, remote, security.identify(session));
-    call.check(() -> security.requirePeer(call.credentials));
+    call.check(() -> security.requirePeer(session));
     return call;
   }
 
@@ -82,7 +82,9 @@ public final class PeerVerifier {
   public Call startShippingCall(
       String method, @Nullable SocketAddress remote, @Nullable SSLSession session) {
     var call = new Call(method, remote, security.identify(session));
-    call.check(() -> security.requirePeerOrMirror(call.credentials));
+    if (!(call.credentials instanceof Credentials.MirrorCertificate)) {
+      call.check(() -> security.requirePeer(session));
+    }
     return call;
   }
 

@@ -3,7 +3,6 @@ package io.quorate.server.security;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.tls.CertifiedKey;
 import io.quorate.tls.TlsConfigException;
-import io.quorate.tls.TrustAnchors;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
@@ -38,7 +37,7 @@ public final class TlsContextCache<T> {
 
   private final TransportSecurity security;
   private final Function<NodeCertificates, CertifiedKey> key;
-  private final Function<NodeCertificates, TrustAnchors> anchors;
+  private final Function<NodeCertificates, X509TrustManager> trustManager;
   private final Factory<T> factory;
 
   @GuardedBy("this")
@@ -49,16 +48,16 @@ public final class TlsContextCache<T> {
    * TLS library is not loaded on an event loop.
    *
    * @param key selects the certificate to present
-   * @param anchors selects the CAs to trust
+   * @param trustManager selects the certificates to accept
    */
   public TlsContextCache(
       TransportSecurity security,
       Function<NodeCertificates, CertifiedKey> key,
-      Function<NodeCertificates, TrustAnchors> anchors,
+      Function<NodeCertificates, X509TrustManager> trustManager,
       Factory<T> factory) {
     this.security = security;
     this.key = key;
-    this.anchors = anchors;
+    this.trustManager = trustManager;
     this.factory = factory;
     if (security.mode().acceptsTls()) {
       var _ = entry();
@@ -96,7 +95,7 @@ public final class TlsContextCache<T> {
   private synchronized Entry<T> entry() {
     NodeCertificates certificates = security.certificates();
     if (cached == null || !cached.certificates().equals(certificates)) {
-      var trust = new ExplainingTrustManager(anchors.apply(certificates).trustManager());
+      X509TrustManager trust = trustManager.apply(certificates);
       KeyManager keys = key.apply(certificates).keyManager();
       try {
         T context = factory.create(keys, trust, certificates.needJdkProvider());

@@ -83,12 +83,7 @@ public final class TransportSecurity {
       return new TransportSecurity(null, null, null);
     }
     NodeCertificates loaded = NodeCertificates.load(config);
-    if (loaded.admitsAnyServerAsNode()) {
-      LOG.warn(
-          "any certificate from tls.ca_path that names a host and allows serverAuth can act as a"
-              + " node; give node certificates an O or OU of their own, or set tls.peer_ca_path to"
-              + " a separate CA");
-    }
+    loaded.nodeNamesWarning().ifPresent(LOG::warn);
     return new TransportSecurity(config, loaded, null);
   }
 
@@ -233,14 +228,17 @@ public final class TransportSecurity {
   }
 
   private Credentials verify(SSLSession session) {
+    return chainOf(session)
+        .map(chain -> certificates().identify(chain))
+        .orElse(Credentials.ANONYMOUS);
+  }
+
+  private static Optional<List<X509Certificate>> chainOf(SSLSession session) {
     try {
-      return certificates()
-          .identify(
-              Arrays.stream(session.getPeerCertificates())
-                  .map(X509Certificate.class::cast)
-                  .toList());
+      return Optional.of(
+          Arrays.stream(session.getPeerCertificates()).map(X509Certificate.class::cast).toList());
     } catch (SSLPeerUnverifiedException noCertificate) {
-      return Credentials.ANONYMOUS;
+      return Optional.empty();
     }
   }
 
@@ -260,50 +258,45 @@ public final class TransportSecurity {
   /**
    * Checks that a connection may make node-to-node calls.
    *
-   * @throws RequestException if it may not
+   * @throws RequestException if it may not, with the reason why its certificate is not a node's
    */
-  public void requirePeer(Credentials connection) {
+  void requirePeer(@Nullable SSLSession session) {
+    Credentials connection = identify(session);
     if (isPeer(connection)) {
       return;
     }
-    if (connection instanceof Credentials.MirrorCertificate(String name)) {
-      throw RequestException.permissionDenied(
-          "this call requires a node certificate, but the certificate of %s is a mirror certificate, which can only read the log"
-              .formatted(name));
-    }
-    throw connection instanceof Credentials.ClientCertificate(String user)
-        ? RequestException.permissionDenied(
-            "this call requires a node certificate, but the certificate of %s is a client certificate. A node certificate comes from the peer CA, names a host, allows serverAuth, and has the same O and OU as the other nodes' certificates"
-                .formatted(user.isEmpty() ? "the caller" : user))
-        : RequestException.unauthenticated("this call requires a node certificate");
+    String message =
+        "this call requires a node certificate"
+            + Optional.ofNullable(session)
+                .flatMap(TransportSecurity::chainOf)
+                .flatMap(this::explain)
+                .orElse("");
+    throw connection instanceof Credentials.Anonymous
+        ? RequestException.unauthenticated(message)
+        : RequestException.permissionDenied(message);
+  }
+
+  private Optional<String> explain(List<X509Certificate> chain) {
+    String prefix = ", but the certificate (" + chain.getFirst().getSubjectX500Principal() + ") ";
+    return certificates().whyNotNode(chain).map(prefix::concat);
   }
 
   /**
-   * Checks that a connection may act for a member.
+   * Checks that a node's certificate may act for a member.
    *
    * @param host the member's advertised host
    * @param isMemberName whether a name belongs to any member of the cluster
    * @throws RequestException if it may not
    */
-  public void requireMember(
+  void requireMember(
       Credentials connection, String name, String host, Predicate<String> isMemberName) {
-    requirePeer(connection);
-    if (connection instanceof Credentials.NodeCertificate node
-        && !NodeCertificates.isFor(node.certificate(), name, host, isMemberName)) {
+    if (!(connection instanceof Credentials.NodeCertificate node)) {
+      throw RequestException.unauthenticated("this call requires a node certificate");
+    }
+    if (!NodeCertificates.isFor(node.certificate(), name, host, isMemberName)) {
       throw RequestException.permissionDenied(
           "the certificate of %s is not valid for node %s at %s; each node must use its own certificate"
               .formatted(node.name(), name, host));
-    }
-  }
-
-  /**
-   * Checks that a connection may read the log, as members and mirrors may.
-   *
-   * @throws RequestException if it may not
-   */
-  public void requirePeerOrMirror(Credentials connection) {
-    if (!(connection instanceof Credentials.MirrorCertificate)) {
-      requirePeer(connection);
     }
   }
 

@@ -27,6 +27,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -110,7 +111,6 @@ class NodeCertificatesTest {
     CertifiedKey shared = issue(null, "CN=quorate", NOW);
     use("tls.", shared);
     assertIsNode(shared);
-    assertFalse(load().certificates().admitsAnyServerAsNode());
     assertEquals(Credentials.ANONYMOUS, identify(issue(null, "CN=quorate", NOW)));
   }
 
@@ -124,7 +124,7 @@ class NodeCertificatesTest {
     assertRejected("Its chain ends with the issuer CN=intermediate", leaf);
 
     use("tls.", withIssuer(leaf, intermediate.certificate()));
-    assertTrue(load().certificates().admitsAnyServerAsNode());
+    assertIsNode(withIssuer(leaf, intermediate.certificate()));
   }
 
   @Test
@@ -144,6 +144,58 @@ class NodeCertificatesTest {
             issue("CN=n2, OU=quorate-node, O=shop", usage(id_kp_serverAuth)))) {
       assertEquals(Credentials.ANONYMOUS, identify(untrusted), untrusted::toString);
     }
+  }
+
+  @Test
+  void withoutTheNodeUnitOnlyListedNamesAreNodes() throws Exception {
+    use("tls.", issue("CN=n1, O=shop"));
+    settings.put("members", "n1=%s:7400,n2=db2:7400".formatted(HOST));
+    assertIsNode(issue("CN=n2, O=shop"));
+    assertEquals(client("n3"), identify(issue("CN=n3, O=shop")));
+    assertEquals(client("n2"), identify(issue("CN=n2, O=staging")));
+    assertEquals(client("n2"), identify(issue("CN=n2, O=shop", usage(id_kp_clientAuth))));
+    assertEquals(client(""), identify(issue("O=shop")));
+    assertContains(load().certificates().nodeNamesWarning().orElse(""), "[n1, n2]");
+
+    settings.put("tls.node_names", "n1, n3, " + HOST);
+    assertIsNode(issue("CN=n3, O=shop"));
+    assertIsNode(issue("O=shop"));
+    assertEquals(client("n2"), identify(issue("CN=n2, O=shop")));
+    assertEquals(client("app"), identify(issue("CN=app, O=shop")));
+    assertTrue(load().certificates().nodeNamesWarning().isEmpty());
+  }
+
+  @Test
+  void refusesToStartWithACertificateThatTheOtherMembersWouldRefuse() throws Exception {
+    settings.put("members", "n1=%s:7400,n2=db2:7400".formatted(HOST));
+    assertRejected("list \"db1\" and the other nodes' names in tls.node_names", issue("CN=db1"));
+    settings.put("tls.node_names", "db1,db2");
+    assertIsNode(issue("CN=db2"));
+    assertRejected("list \"n1\"", issue("CN=n1"));
+  }
+
+  @Test
+  void aClientDoesNotBecomeANodeWhenItsCaRemainsOnlyAsThePeerCa() throws Exception {
+    use("tls.", issue("CN=n1, O=shop"));
+    trust("tls.peer_ca_path", CA);
+    trust("tls.ca_path", OTHER);
+    assertEquals(Credentials.ANONYMOUS, identify(issue("CN=app, O=shop")));
+  }
+
+  @Test
+  void onlyANodeCanBeTheServerOfAnotherNode() throws Exception {
+    NodeCertificates certificates = load().certificates();
+    var web = issue("CN=n2, OU=web, O=shop").chain().toArray(X509Certificate[]::new);
+    var mirror =
+        CA.issueMirror("n2", List.of(HOST), NEXT_YEAR).chain().toArray(X509Certificate[]::new);
+    String any = NodeCertificates.ANY_KEY_EXCHANGE;
+    certificates.dialTrust().checkServerTrusted(mirror, any);
+    assertThrows(
+        CertificateException.class, () -> certificates.dialTrust().checkServerTrusted(web, any));
+    assertThrows(
+        CertificateException.class, () -> certificates.raftTrust().checkServerTrusted(web, any));
+    assertThrows(
+        CertificateException.class, () -> certificates.raftTrust().checkServerTrusted(mirror, any));
   }
 
   @Test
