@@ -17,6 +17,7 @@ import io.quorate.tls.CertifiedKey;
 import io.quorate.tls.Pem;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -167,21 +168,24 @@ final class CertsCreateCommand extends Subcommand {
     (newCa && clients.isEmpty() ? List.of(ADMIN) : clients)
         .forEach(user -> add(user, List.of(), false));
     if (requests.isEmpty() && renew) {
-      dir.issued()
-          .forEach(
-              (name, old) ->
-                  requests.put(
-                      name,
-                      new Request(
-                          Certificates.commonName(old).orElse(name),
-                          Certificates.allowsServerAuth(old) ? Certificates.hosts(old) : List.of(),
-                          Certificates.isMirror(old))));
+      dir.issued().forEach((name, old) -> requests.put(name, renewal(name, old)));
     }
     if (requests.isEmpty()) {
       throw usage(
           dir.directory().path()
               + " already has a CA; name a certificate with --node, --mirror or --client");
     }
+  }
+
+  private Request renewal(String name, X509Certificate old) {
+    List<String> hosts = Certificates.allowsServerAuth(old) ? Certificates.hosts(old) : List.of();
+    var mirror = Certificates.isMirror(old);
+    if (!hosts.isEmpty() && !mirror && !Certificates.units(old).contains(Certificates.NODE_UNIT)) {
+      throw CommandFailure.refused(
+          "%s comes from another tool, and could belong to a node or a client, so nothing was written; renew it with --node or --client, or move it to another directory"
+              .formatted(dir.directory().certificate(name)));
+    }
+    return new Request(Certificates.commonName(old).orElse(name), hosts, mirror);
   }
 
   private void add(String name, List<String> hosts, boolean mirror) {

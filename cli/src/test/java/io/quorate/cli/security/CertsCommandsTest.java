@@ -10,13 +10,22 @@ import io.quorate.cli.FakeCluster.CliResult;
 import io.quorate.cli.JsonDocument;
 import io.quorate.harness.local.CertificateDirectory;
 import io.quorate.tls.Certificates;
+import io.quorate.tls.CertifiedKey;
 import io.quorate.tls.Pem;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
+import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,6 +44,35 @@ class CertsCommandsTest {
     var result = CliResult.of(args.toArray(String[]::new));
     assertEquals(expected, result.code(), result::toString);
     return result;
+  }
+
+  @Test
+  void renewingDoesNotTurnAnotherToolsClientCertificateIntoANodes() throws Exception {
+    certs(ExitCode.OK, "create --node n1=localhost");
+    var ca = tls.authority().root();
+    var keys = tls.read("admin");
+    var host = new GeneralNames(new GeneralName(GeneralName.dNSName, "localhost"));
+    var app =
+        new JcaX509v3CertificateBuilder(
+                ca.certificate(),
+                BigInteger.ONE,
+                ca.certificate().getNotBefore(),
+                ca.certificate().getNotAfter(),
+                new X500Principal("CN=app"),
+                keys.certificate().getPublicKey())
+            .addExtension(Extension.subjectAlternativeName, false, host)
+            .build(new JcaContentSignerBuilder("SHA256withECDSA").build(ca.key()));
+    tls.write(
+        "app",
+        new CertifiedKey(
+            keys.key(), List.of(new JcaX509CertificateConverter().getCertificate(app))));
+
+    var refused = certs(ExitCode.REFUSED, "create --renew");
+    assertTrue(refused.err().contains("comes from another tool"), refused::toString);
+    certs(ExitCode.OK, "create --renew --client app");
+    certs(ExitCode.OK, "create --renew");
+    assertEquals(
+        List.of(Certificates.CLIENT_UNIT), Certificates.units(tls.read("app").certificate()));
   }
 
   @Test
