@@ -19,6 +19,7 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterBuilder;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.PermissionDeniedException;
+import io.quorate.client.QuorateException;
 import io.quorate.client.TlsOptions;
 import io.quorate.etcd.proto.KVGrpc;
 import io.quorate.etcd.proto.PutRequest;
@@ -43,6 +44,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.security.KeyPairGenerator;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
 import java.util.List;
@@ -161,6 +163,40 @@ class NodeIdentityIT {
     for (ClusterNode node : cluster.nodes()) certify(cluster, node, "OU=quorate-pods,O=prod");
     cluster.start("n1", "n2");
     cluster.client().kv().put("k", "v");
+  }
+
+  @Test
+  void usersAndMembersCannotTakeEachOthersNames() throws Exception {
+    Cluster cluster = clusters.start(Cluster.named("names").inProcess().nodes(1).tls());
+    var auth = cluster.client().admin().auth();
+    auth.createUser("n2", List.of());
+    ClusterNode n2 = cluster.addNode("n2");
+    n2.start();
+    cluster.node(1).awaitLogged("n2 is the name of a user", Duration.ofSeconds(20));
+    auth.deleteUser("n2");
+    n2.awaitReady();
+    cluster.awaitAllServing();
+    for (String member : List.of("n1", "n2")) {
+      var refused = assertThrows(QuorateException.class, () -> auth.createUser(member, List.of()));
+      assertContains(member + " is the name of a node", refused.toString());
+    }
+  }
+
+  @Test
+  void aMemberKeepsItsIdentityIfAUserAlreadyHasItsName() throws Exception {
+    Cluster cluster = clusters.start(oneProfile(1));
+    ClusterNode n1 = cluster.node(1);
+    cluster.client().admin().auth().createUser("n2", List.of());
+    cluster.stop("n1");
+    n1.set("tls.node_names", "n1,n2");
+    cluster.start("n1");
+    assertEquals(
+        "node", whoAmI(cluster.connect(n1, issue(cluster, "CN=n2,O=example"))).getMethod());
+    assertEquals(
+        "certificate",
+        whoAmI(cluster.connect(n1, cluster.security().issueClient("n2"))).getMethod());
+    assertContains(
+        "user n2 has the name of a node", n1.server().status().getSettingWarningsList().toString());
   }
 
   @Test

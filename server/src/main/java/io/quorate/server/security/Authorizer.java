@@ -116,6 +116,12 @@ public final class Authorizer {
     return required || policies.get().map(AuthPolicy::getEnabled).orElse(true);
   }
 
+  /** Returns whether the policy that this node has applied contains a user. */
+  public boolean hasUser(String name) {
+    CompiledPolicy policy = policy();
+    return policy != null && policy.hasUser(name);
+  }
+
   public AuditLog audit() {
     return audit;
   }

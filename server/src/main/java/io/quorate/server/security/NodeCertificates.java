@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
@@ -358,6 +359,12 @@ public final class NodeCertificates {
   private static String unlisted(X509Certificate leaf) {
     return "has neither OU=quorate-node nor a name from tls.node_names (by default, from members); if it belongs to a node, list \"%s\" and the other nodes' names in tls.node_names on every node"
         .formatted(nameOf(leaf));
+  }
+
+  /** Returns the name of this node's certificate, and the names that {@link #isListed} accepts. */
+  Stream<String> nodeNames() {
+    List<String> listed = config.get(TLS_NODE_NAMES);
+    return Stream.concat(Stream.of(name()), (listed.isEmpty() ? memberNames() : listed).stream());
   }
 
   private List<String> memberNames() {

@@ -313,6 +313,11 @@ public final class TransportSecurity {
                     + " node certificate (`quorate certs create --renew --node NAME=HOST`)");
   }
 
+  /** Returns the names that make a certificate a node's. Empty if TLS is disabled. */
+  public Stream<String> nodeNames() {
+    return config == null ? Stream.empty() : certificates().nodeNames();
+  }
+
   /** Returns the TLS fields of the node's status. */
   public SecurityStatus.Builder status() {
     var status =

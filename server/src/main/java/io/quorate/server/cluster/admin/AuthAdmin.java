@@ -21,10 +21,12 @@ import io.quorate.server.request.read.ReadService;
 import io.quorate.server.request.write.WriteService;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.CommandText;
+import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.storage.state.StateAccess;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /** Reads the access control policy, and applies changes to it through the leader. */
 public final class AuthAdmin implements AuthApi {
@@ -33,7 +35,7 @@ public final class AuthAdmin implements AuthApi {
   private final ReadService reads;
   private final WriteService writes;
   private final RemoteCall remote;
-  private final TlsMode tlsMode;
+  private final TransportSecurity security;
   private final boolean required;
 
   /** Sends a change to the node at a gRPC address, on behalf of the caller. */
@@ -54,14 +56,14 @@ public final class AuthAdmin implements AuthApi {
       WriteService writes,
       RemoteCall remote,
       Authorizer authorizer,
-      TlsMode tlsMode,
+      TransportSecurity security,
       boolean required) {
     this.forwarder = new LeaderForwarder(replicator, authorizer);
     this.state = state;
     this.reads = reads;
     this.writes = writes;
     this.remote = remote;
-    this.tlsMode = tlsMode;
+    this.security = security;
     this.required = required;
   }
 
@@ -113,6 +115,9 @@ public final class AuthAdmin implements AuthApi {
   }
 
   private long propose(Command.ChangeAuth command, Principal caller, Deadline deadline) {
+    if (command.change().hasCreateUser()) {
+      checkNotANode(command.change().getCreateUser().getName());
+    }
     // The proposal fails at the deadline with a precise outcome, so wait a little longer for it.
     return BlockingWaits.result(
         writes.changeAuth(command, caller, deadline),
@@ -121,12 +126,23 @@ public final class AuthAdmin implements AuthApi {
         "the policy change");
   }
 
+  /** The engine cannot make this check, because it depends on the node's settings. */
+  private void checkNotANode(String user) {
+    try (StateView view = state.view()) {
+      Stream<String> members = view.nodes().stream().map(Command.RegisterNode::name);
+      if (Stream.concat(members, security.nodeNames()).anyMatch(user::equals)) {
+        throw RequestException.refused(
+            user + " is the name of a node; choose another name for the user");
+      }
+    }
+  }
+
   /** Refuses to enable access control if it would be ineffective or would lock the caller out. */
   private void checkCanEnable(Principal caller) {
-    if (tlsMode != TlsMode.REQUIRE) {
+    if (security.mode() != TlsMode.REQUIRE) {
       throw RequestException.refused(
           "access control requires tls.mode: require, but this node has tls.mode: %s; switch all members to require first"
-              .formatted(tlsMode.name().toLowerCase(Locale.ROOT)));
+              .formatted(security.mode().name().toLowerCase(Locale.ROOT)));
     }
     try (StateView view = state.view()) {
       if (caller.node().isEmpty() && !AuthTable.isAdministrator(view.authPolicy(), caller.user())) {

@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,6 +46,7 @@ public final class JoinService {
   private final PeerHealth health;
   private final MemberRegistrar registration;
   private final MembershipReconciler reconciler;
+  private final Predicate<String> isUser;
   private final Executor threads;
   private final LogMessageDeduplicator logDeduplicator = new LogMessageDeduplicator();
 
@@ -62,12 +64,14 @@ public final class JoinService {
       PeerHealth health,
       MemberRegistrar registration,
       MembershipReconciler reconciler,
+      Predicate<String> isUser,
       Executor threads) {
     this.profile = profile;
     this.replicator = replicator;
     this.health = health;
     this.registration = registration;
     this.reconciler = reconciler;
+    this.isUser = isUser;
     this.threads = threads;
   }
 
@@ -143,6 +147,12 @@ public final class JoinService {
             .setRemoved(true)
             .setError(RequestException.refused(removedMessage(peer.getName())).error())
             .build();
+      }
+      // A member that already shares its name with a user must remain replaceable.
+      if (isUser.test(peer.getName())
+          && membership.peers().stream().noneMatch(other -> other.name().equals(peer.getName()))) {
+        throw RequestException.refused(
+            peer.getName() + " is the name of a user; change node.name, or delete the user");
       }
       registration.checkWitness(peer);
       checkIdentity(peer);

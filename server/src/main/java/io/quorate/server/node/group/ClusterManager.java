@@ -118,7 +118,14 @@ final class ClusterManager implements AutoCloseable {
         new OwnMembershipMonitor(
             profile, replicator, health, core.node.helloClient(), leadership.self, this::onRemoved);
     this.joinService =
-        new JoinService(profile, replicator, health, registration, reconciler, threads);
+        new JoinService(
+            profile,
+            replicator,
+            health,
+            registration,
+            reconciler,
+            core.node.authorizer()::hasUser,
+            threads);
     this.drain = new DrainState(replicator, leadership.transfer);
     this.elections =
         new ElectionRecorder(

@@ -105,6 +105,17 @@ public final class Group implements AutoCloseable {
           status.setSettings(node.settings().get().toBuilder().addAllShared(shared));
           status.addAllSettingWarnings(settingWarnings.current());
           node.security().mirrorCertificateWarning().ifPresent(status::addSettingWarnings);
+          node.security()
+              .nodeNames()
+              .distinct()
+              .filter(node.authorizer()::hasUser)
+              .map(
+                  name ->
+                      "user "
+                          + name
+                          + " has the name of a node, so its certificate may act as that node;"
+                          + " replace it with a user of another name")
+              .forEach(status::addSettingWarnings);
           NativeTransport.warning().ifPresent(status::addSettingWarnings);
           status.addAllSettingWarnings(node.security().warnings(Instant.now()));
           status.setSecurity(
@@ -251,7 +262,7 @@ public final class Group implements AutoCloseable {
         requests.writes,
         new GrpcPeerAdminClient(core.node.members())::changePolicy,
         core.node.authorizer(),
-        core.config.get(SecuritySettings.TLS_MODE),
+        core.node.security(),
         core.config.get(SecuritySettings.AUTH_REQUIRED));
   }
 

@@ -78,7 +78,7 @@ class MembershipTest {
   private final NodeProfile profile =
       new NodeProfile("c", "a", "a:0", "a:1", "a:2", new TreeMap<>(), "voter", "0.1.0");
   private final JoinService joins =
-      new JoinService(profile, raft, health, registration, reconciler, Runnable::run);
+      new JoinService(profile, raft, health, registration, reconciler, _ -> false, Runnable::run);
   private final MembershipAdmin admin =
       new MembershipAdmin(raft, reconfiguration, registration, reconciler, health, registry);
 
