@@ -35,6 +35,7 @@ prints existingClaim render --set tls.enabled=false,backup.repository=/backups
 prints "release name" helm template my.db "$chart" --set tls.enabled=false
 prints restore.name render --set tls.enabled=false,restore.repository=s3://bucket/a
 prints clientSecretName render --set tls.secretName=tls,serviceMonitor.enabled=true
+prints clientSecretName render --set tls.secretName=tls,serviceMonitor.enabled=true,auth.required=false,config.tls.client_cert_auth=true
 
 step "every variant passes the restricted profile"
 # This stands in for the Prometheus Operator's definition, so the ServiceMonitor's fields are not validated.
@@ -52,6 +53,7 @@ END
 await kubectl get servicemonitors
 for values in \
   tls.enabled=false,podAntiAffinity=preferred,serviceMonitor.enabled=true \
+  tls.secretName=tls,config.tls.client_cert_auth=true \
   tls.secretName=tls,replicas=5,serviceMonitor.enabled=true,serviceMonitor.clientSecretName=prometheus,serviceMonitor.labels.release=a \
   'tls.secretName=tls,restore.name=a,restore.repository=s3://bucket/a,restore.options={--detached},backup.credentialsSecret=s3' \
   tls.secretName=tls,backup.repository=s3://bucket/a,backup.credentialsSecret=s3,persistence.storageClassName=fast,priorityClassName=high \

@@ -84,6 +84,11 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- end -}}
 {{- end -}}
 
+{{/* Not empty if the nodes refuse connections without a client certificate. */}}
+{{- define "quorate.clientCertAuth" -}}
+{{ if eq (get (include "quorate.config" . | fromYaml) "tls.client_cert_auth" | toString) "true" }}true{{ end }}
+{{- end -}}
+
 {{- define "quorate.caFile" -}}
 {{ ternary "ca.crt" "ca.pem" .Values.tls.wildcard }}
 {{- end -}}

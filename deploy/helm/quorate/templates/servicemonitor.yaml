@@ -30,7 +30,7 @@ spec:
         serverName: {{ include "quorate.serviceHost" . }}
         ca:
           secret: {name: {{ include "quorate.tlsSecret" . | quote }}, key: {{ include "quorate.caFile" . }}}
-        {{- if or .Values.auth.required .Values.serviceMonitor.clientSecretName }}
+        {{- if or .Values.auth.required (include "quorate.clientCertAuth" .) .Values.serviceMonitor.clientSecretName }}
         {{- $secret := required "serviceMonitor.clientSecretName is required, because /metrics needs a client certificate" .Values.serviceMonitor.clientSecretName }}
         cert:
           secret: {name: {{ $secret | quote }}, key: tls.crt}

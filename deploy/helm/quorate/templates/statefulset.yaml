@@ -1,5 +1,8 @@
 {{- $name := include "quorate.name" . }}
 {{- $scheme := ternary "HTTPS" "HTTP" .Values.tls.enabled }}
+{{- $live := printf "httpGet: {path: /livez, port: http, scheme: %s}" $scheme }}
+{{- /* The kubelet has no client certificate. A node that has halted after a fatal error closes its gRPC port. */}}
+{{- if include "quorate.clientCertAuth" . }}{{ $live = "tcpSocket: {port: grpc}" }}{{ end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -86,20 +89,32 @@ spec:
             - {name: raft, containerPort: 7401}
             - {name: http, containerPort: 7402}
           startupProbe:
-            httpGet: {path: /livez, port: http, scheme: {{ $scheme }}}
+            {{ $live }}
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 120
           # /livez does not depend on other nodes, so the loss of a majority does not restart the survivors.
           livenessProbe:
-            httpGet: {path: /livez, port: http, scheme: {{ $scheme }}}
+            {{ $live }}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
+            {{- if include "quorate.clientCertAuth" . }}
+            exec:
+              command:
+                - sh
+                - -c
+                - >-
+                  exec quorate health --endpoints "$QUORATE_ADVERTISE_HOST:7400" --cacert /etc/quorate/tls/{{ include "quorate.caFile" . }}
+                  --tls-cert "$QUORATE_TLS_CERT_PATH" --tls-key "$QUORATE_TLS_KEY_PATH"
+            periodSeconds: 10
+            timeoutSeconds: 10
+            {{- else }}
             httpGet: {path: /readyz, port: http, scheme: {{ $scheme }}}
             periodSeconds: 5
             timeoutSeconds: 5
+            {{- end }}
             failureThreshold: 2
           lifecycle:
             # Delays SIGTERM until the Service has stopped sending new connections to this pod.

@@ -21,6 +21,7 @@ import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.PermissionDeniedException;
 import io.quorate.client.QuorateException;
 import io.quorate.client.TlsOptions;
+import io.quorate.client.UnauthenticatedException;
 import io.quorate.etcd.proto.KVGrpc;
 import io.quorate.etcd.proto.PutRequest;
 import io.quorate.etcd.proto.RangeRequest;
@@ -39,6 +40,7 @@ import io.quorate.proto.v1.WhoAmIRequest;
 import io.quorate.server.peer.SnapshotRequester.Kind;
 import io.quorate.tls.CertifiedKey;
 import io.quorate.tls.TrustAnchors;
+import java.io.IOException;
 import java.math.BigInteger;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -49,6 +51,7 @@ import java.time.Instant;
 import java.util.Date;
 import java.util.List;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 import javax.security.auth.x500.X500Principal;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
@@ -213,6 +216,38 @@ class NodeIdentityIT {
                 assertContains(
                     "has neither OU=quorate-node nor a name",
                     cluster.node(1).server().notReadyReason().orElse("")));
+  }
+
+  @Test
+  void clientCertAuthRefusesEveryConnectionWithoutACertificate() throws Exception {
+    Cluster cluster =
+        clusters.start(
+            Cluster.named("client-cert-auth")
+                .inProcess()
+                .nodes(1)
+                .tls()
+                .set("auth.required", "false")
+                .set("etcd.enabled", "true")
+                .set("tls.client_cert_auth", "true"));
+    ClusterNode n1 = cluster.node(1);
+    var files = cluster.security().certificates();
+    var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
+    assertFails(
+        Status.Code.UNAVAILABLE, () -> KVGrpc.newBlockingStub(cluster.connect(n1, null)).put(put));
+    n1.awaitLogged("it presented no certificate", Cluster.TIMEOUT);
+    try (var client = cluster.clientBuilder().tls(TlsOptions.trusting(files.ca())).build()) {
+      var refused = assertThrows(UnauthenticatedException.class, () -> client.kv().get("k"));
+      assertContains("requires a client certificate", refused.toString());
+    }
+    var anonymous = SSLContext.getInstance("TLS");
+    anonymous.init(null, new TrustManager[] {TrustAnchors.load(files.ca()).trustManager()}, null);
+    assertThrows(IOException.class, () -> get(cluster, anonymous, "/livez"));
+
+    // As in etcd, the certificate needs no user while access control is off.
+    CertifiedKey any = issue(cluster, "CN=system:etcd-client");
+    assertTrue(KVGrpc.newBlockingStub(cluster.connect(n1, any)).put(put).hasHeader());
+    files.write("any", any);
+    assertEquals(200, get(cluster, files.sslContext("any"), "/kv/get/k"));
   }
 
   private static ClusterBuilder oneProfile(int nodes) {

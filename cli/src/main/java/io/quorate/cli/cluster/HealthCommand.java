@@ -29,9 +29,10 @@ import picocli.CommandLine.Command;
     description = {
       "Checks whether a node is ready. Exits with 0 if so, and with 3 otherwise.",
       "A node is ready if it serves reads, is in contact with a leader, and has caught up since it"
-          + " started, as for /readyz. The command does not retry, and needs no credentials. Unlike"
-          + " other commands, it checks every address in --endpoints (default: 127.0.0.1:7400). To"
-          + " check the whole cluster, use `quorate status --check`."
+          + " started, as for /readyz. The command does not retry, and needs no credentials unless"
+          + " the node has tls.client_cert_auth. Unlike other commands, it checks every address in"
+          + " --endpoints (default: 127.0.0.1:7400). To check the whole cluster, use `quorate"
+          + " status --check`."
     },
     footer = {"", "Example:", "  quorate health --endpoints n1:7400 --cacert ca.pem"})
 public final class HealthCommand extends Subcommand {

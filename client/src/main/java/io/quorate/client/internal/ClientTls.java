@@ -99,6 +99,8 @@ final class ClientTls {
     if (alert.equals("handshake_failure") || alert.equals("protocol_version")) {
       return "the node has no protocol version or algorithm in common with this client (%s)"
           .formatted(alert);
+    } else if (certificate == null && alert.equals("certificate_required")) {
+      return "the node requires a client certificate; set the tls-cert and tls-key options";
     } else if (certificate == null) {
       return "the node ended the handshake (%s); its log has the reason".formatted(alert);
     }

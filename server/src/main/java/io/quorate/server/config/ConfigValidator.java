@@ -16,6 +16,7 @@ import static io.quorate.server.config.SecuritySettings.*;
 import static io.quorate.server.config.SecuritySettings.AUTH_REQUIRED;
 import static io.quorate.server.config.SecuritySettings.TLS_CA;
 import static io.quorate.server.config.SecuritySettings.TLS_CERT;
+import static io.quorate.server.config.SecuritySettings.TLS_CLIENT_CERT_AUTH;
 import static io.quorate.server.config.SecuritySettings.TLS_KEY;
 import static io.quorate.server.config.SecuritySettings.TLS_MODE;
 import static io.quorate.server.config.SecuritySettings.TLS_PEER_CA;
@@ -146,12 +147,14 @@ final class ConfigValidator {
     if (get(TLS_MODE).acceptsTls() && get(TLS_CERT).isEmpty()) {
       addProblem(TLS_MODE, "needs a certificate: set tls.cert_path and tls.key_path");
     }
-    if (areResolved(AUTH_REQUIRED) && get(AUTH_REQUIRED) && get(TLS_MODE).acceptsPlaintext()) {
-      addProblem(
-          AUTH_REQUIRED,
-          "needs tls.mode: require, because a plaintext connection can act as a node, but tls.mode"
-              + " is "
-              + print(TLS_MODE));
+    for (Setting<Boolean> key : List.of(AUTH_REQUIRED, TLS_CLIENT_CERT_AUTH)) {
+      if (areResolved(key) && get(key) && get(TLS_MODE).acceptsPlaintext()) {
+        addProblem(
+            key,
+            "needs tls.mode: require, because a plaintext connection can act as a node, but"
+                + " tls.mode is "
+                + print(TLS_MODE));
+      }
     }
   }
 

@@ -86,6 +86,15 @@ public final class SecuritySettings {
               + " transitional modes accept both TLS and plaintext; a node connects to its peers"
               + " with plaintext in allow mode, and with TLS in prefer mode.");
 
+  public static final Setting<Boolean> TLS_CLIENT_CERT_AUTH =
+      GROUP.constant(
+          "tls.client_cert_auth",
+          SettingTypes.BOOLEAN,
+          false,
+          "Whether the gRPC and HTTP ports refuse every connection without a trusted client"
+              + " certificate, including those of health probes and of clients with a token."
+              + " Requires tls.mode: require.");
+
   public static final Setting<Duration> TLS_RELOAD_INTERVAL =
       GROUP.constant(
           "tls.reload_interval",

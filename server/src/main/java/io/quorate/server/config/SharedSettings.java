@@ -45,7 +45,8 @@ public final class SharedSettings {
           ElectionSettings.TIMEOUT_MAX,
           ElectionSettings.TIMEOUT_LIMIT,
           ElectionSettings.HEARTBEAT_INTERVAL,
-          ElectionSettings.FAST_FAILOVER);
+          ElectionSettings.FAST_FAILOVER,
+          SecuritySettings.TLS_CLIENT_CERT_AUTH);
 
   private SharedSettings() {}
 

@@ -24,8 +24,8 @@ import org.eclipse.jetty.util.ssl.SslContextFactory;
 
 /**
  * Creates the TLS connections of the HTTP port with the node's current certificates. A client
- * certificate is optional, but the handshake fails if one is presented and is not trusted.
- * Thread-safe.
+ * certificate is optional by default, but the handshake fails if one is presented and is not
+ * trusted. Thread-safe.
  */
 final class TlsConnectionFactory extends SslConnectionFactory {
   private final TransportSecurity security;
@@ -51,6 +51,7 @@ final class TlsConnectionFactory extends SslConnectionFactory {
     tls.setSslContext(contexts.current());
     tls.setIncludeProtocols("TLSv1.3", "TLSv1.2");
     tls.setWantClientAuth(true);
+    tls.setNeedClientAuth(security.requiresClientCertificate());
     tls.setRenegotiationAllowed(false);
     // Jetty's customizer rejects requests whose Host header is not in the certificate, such as
     // probes that connect by IP address.

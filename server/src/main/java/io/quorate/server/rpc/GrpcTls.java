@@ -54,9 +54,7 @@ public final class GrpcTls {
                     SslContextBuilder.forClient().keyManager(keys).trustManager(trust), needsJdk));
   }
 
-  /**
-   * Returns the contexts of the port, which requests a client certificate but does not require one.
-   */
+  /** Returns the contexts of the port. */
   public static TlsContextCache<SslContext> serverContexts(TransportSecurity security) {
     return new TlsContextCache<>(
         security,
@@ -66,7 +64,10 @@ public final class GrpcTls {
             build(
                 SslContextBuilder.forServer(keys)
                     .trustManager(trust)
-                    .clientAuth(ClientAuth.OPTIONAL),
+                    .clientAuth(
+                        security.requiresClientCertificate()
+                            ? ClientAuth.REQUIRE
+                            : ClientAuth.OPTIONAL),
                 needsJdk));
   }
 

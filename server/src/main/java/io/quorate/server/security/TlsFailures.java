@@ -34,7 +34,7 @@ final class TlsFailures {
     }
     if (text.contains("did not return a certificate")
         || text.contains("empty client certificate")) {
-      return "it presented no certificate, but this port requires a node certificate";
+      return "it presented no certificate, but this port requires one";
     }
     if (text.contains("alert")) {
       return "it rejected the TLS handshake ("

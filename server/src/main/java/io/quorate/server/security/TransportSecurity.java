@@ -107,6 +107,11 @@ public final class TransportSecurity {
     return config == null ? TlsMode.DISABLED : config.get(SecuritySettings.TLS_MODE);
   }
 
+  /** Returns whether the gRPC and HTTP ports refuse a handshake without a client certificate. */
+  public boolean requiresClientCertificate() {
+    return config != null && config.get(SecuritySettings.TLS_CLIENT_CERT_AUTH);
+  }
+
   /** Returns the certificates for new connections. TLS must not be disabled. */
   public NodeCertificates certificates() {
     return Objects.requireNonNull(certificates, "TLS is disabled");

@@ -34,6 +34,8 @@ class TlsSettingsTest {
     "PAIR tls.peer_key_path=p, must be set together with tls.peer_cert_path",
     "tls.mode=require, tls.mode: needs a certificate",
     "PAIR tls.mode=prefer auth.required=true, auth.required: needs tls.mode: require",
+    "PAIR tls.mode=prefer tls.client_cert_auth=true, tls.client_cert_auth: needs tls.mode: require",
+    "tls.client_cert_auth=true, tls.client_cert_auth: needs tls.mode: require",
     "server.ssl.keystore=x, TLS is configured with tls.cert_path"
   })
   void rejectsIncompleteSettings(String settings, String expected) {
