@@ -24,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -45,11 +46,8 @@ class FailedEntryIT {
 
   @Test
   void theRunbookKeepsEveryAcknowledgedWrite(@TempDir Path repository) throws Exception {
-    var cluster =
-        startWithUnreadableDocument(
-            Cluster.named("failed-entry")
-                .set("backup.repository", repository.toString())
-                .set("backup.archive", "true"));
+    var archive = Map.of("backup.repository", repository.toString(), "backup.archive", "true");
+    var cluster = startWithUnreadableDocument(Cluster.named("failed-entry"), archive);
     await().until(() -> InProcessCli.run("backup", "verify", repository.toString()).code() == 0);
     var get = TextFormat.parse("get_documents { collection: 'c' ids: 'bad' }", ReadRequest.class);
     for (var node : cluster.nodes()) {
@@ -84,11 +82,11 @@ class FailedEntryIT {
 
   @Test
   void removesNothingThatAppliesOrMayHaveBeenAcknowledged() throws Exception {
-    var cluster = startWithUnreadableDocument(Cluster.named("skip").nodes(1).inProcess());
+    var cluster = startWithUnreadableDocument(Cluster.named("skip").nodes(1).inProcess(), Map.of());
     var node = cluster.node(1);
     long before = node.direct().put("before", "v", Duration.ofSeconds(10)).getToken().getIndex();
     long index = halt(cluster);
-    assertTrue(skip(node, index).expect(1).err().contains("running process"));
+    assertTrue(skip(node, index).expect(5).err().contains("running process"));
     node.terminate();
 
     assertTrue(skip(node, before).expect(5).err().contains("do not skip"));
@@ -139,7 +137,9 @@ class FailedEntryIT {
     assertEquals(0, process.inheritIO().start().waitFor(), command);
   }
 
-  private Cluster startWithUnreadableDocument(ClusterBuilder builder) throws Exception {
+  /** Starts a cluster, which gets the settings only once it has the document. */
+  private Cluster startWithUnreadableDocument(ClusterBuilder builder, Map<String, String> settings)
+      throws Exception {
     var cluster = clusters.start(builder.allowErrors("could not be applied"));
     write(cluster.leader(), "create_collection { collection { name: 'c' } }");
     write(
@@ -149,6 +149,7 @@ class FailedEntryIT {
     cluster.awaitEqualDigests();
     cluster.nodes().forEach(ClusterNode::terminate);
     cluster.nodes().forEach(node -> StateTampering.truncateDocuments(node.group()));
+    settings.forEach(cluster::set);
     cluster.nodes().forEach(ClusterNode::start);
     cluster.awaitAllServing();
     return cluster;

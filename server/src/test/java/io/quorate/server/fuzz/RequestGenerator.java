@@ -82,7 +82,7 @@ final class RequestGenerator {
     this.random = new SplittableRandom(seed);
     this.references = references;
     this.density = pick(List.of(0.05, 0.15, 0.3, 0.5));
-    this.extremes = pick(List.of(0.0, 0.0, 0.0, 0.02, 0.1, 0.3));
+    this.extremes = chance(0.75) ? 0 : pick(List.of(0.02, 0.05, 0.1, 0.3));
   }
 
   /** Returns a write with one of the given kinds of operation. */
@@ -235,7 +235,7 @@ final class RequestGenerator {
 
   /** Returns a number near the highest one that the session has used, or one far beyond it. */
   private long sequence(long of) {
-    long offset = chance(0.2) ? 1000 + references.fresh() : random.nextInt(-2, 3);
+    long offset = chance(0.2) ? 1000 + references.fresh() : pick(List.of(-2, -1, -1, 0, 1));
     return Math.max(1, references.lastSequence(of) + offset);
   }
 

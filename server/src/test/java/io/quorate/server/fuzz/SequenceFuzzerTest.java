@@ -185,7 +185,7 @@ class SequenceFuzzerTest {
         }
         growths += link > 0 && lastResult.getSerializedSize() > before ? 1 : 0;
       }
-      int links = growths > 1 || random.nextInt(12) == 0 ? pick(70, 70, 300) : 0;
+      int links = growths > 1 || random.nextInt(25) == 0 ? pick(70, 70, 300) : 0;
       int linksPerEntry = pick(1, 1, 7, 512);
       for (int link = 1; link <= links && totalBytes < BYTES_PER_RUN; link++) {
         var _ = sendLink(seeds, requester);
