@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.quorate</groupId>
     <artifactId>quorate</artifactId>
-    <version>1.0.0-rc.2</version>
+    <version>1.0.0-SNAPSHOT</version>
   </parent>
   <artifactId>quorate-test-support</artifactId>
   <name>Quorate: test support</name>

@@ -18,7 +18,7 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spring-boot-starter</artifactId>
-      <version>1.0.0-rc.2</version>
+      <version>1.0.0-SNAPSHOT</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
