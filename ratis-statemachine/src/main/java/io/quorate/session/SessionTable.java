@@ -60,7 +60,7 @@ public final class SessionTable {
   /** An upper bound on the stored size of a put result that has no previous value. */
   private static final int MAX_PUT_RESULT_BYTES = 128;
 
-  /** How far replays may exceed a session's limits. A full session can still take a full replay. */
+  /** How far replays may exceed a session's limits. A full session still has room for a replay. */
   private static final long REPLAY_FACTOR = 3;
 
   private static final int MAX_CACHED_SESSIONS = 10_000;
@@ -218,7 +218,7 @@ public final class SessionTable {
     }
   }
 
-  /** Returns why the sessions cannot take the results of a replay, or null if they can. */
+  /** Returns why the sessions cannot store the results of a replay, or null if they can. */
   public @Nullable OperationResult checkReplay(Replay replay, Batch batch, SessionLimits limits) {
     for (RecordedRequest request : replay.getRequestsList()) {
       Session session = find(request.getId().getSessionId(), batch);
@@ -233,7 +233,7 @@ public final class SessionTable {
           || session.bytes >= REPLAY_FACTOR * limits.maxBytes()) {
         return Results.rejected(
             ErrorCode.REFUSED,
-            "session %s has %s results of %s bytes, and cannot take more until its client acknowledges them"
+            "session %s has %s results of %s bytes, and cannot store more until its client acknowledges them"
                 .formatted(session.id, session.results(), session.bytes));
       }
     }

@@ -55,7 +55,7 @@ public final class Batch implements StateReader {
     this(store, term, index, timeMs, wallMs, hasher, new EmptyRanges());
   }
 
-  /** Creates a batch whose scans use and extend what earlier entries have learned. */
+  /** Creates a batch whose scans share the given empty ranges with those of other entries. */
   public Batch(
       RocksStore store,
       long term,

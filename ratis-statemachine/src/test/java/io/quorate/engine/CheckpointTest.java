@@ -181,11 +181,11 @@ class CheckpointTest {
     Files.writeString(manifest, text.replace("applied 1 ", "applied 2 "));
     assertThrows(
         CorruptStateException.class, () -> Checkpoint.read(directory.resolve("checkpoint")));
-    Files.writeString(manifest, text.replace("quorate-snapshot 1", "quorate-snapshot 2"));
+    Files.writeString(manifest, text.replaceFirst("snapshot \\d+", "snapshot 99"));
     var unknown =
         assertThrows(
             UnknownFormatException.class, () -> Checkpoint.read(directory.resolve("checkpoint")));
-    assertTrue(unknown.toString().contains("format 2"), unknown.toString());
+    assertTrue(unknown.toString().contains("format 99"), unknown.toString());
     Files.delete(manifest);
     assertThrows(
         CorruptStateException.class, () -> Checkpoint.read(directory.resolve("checkpoint")));

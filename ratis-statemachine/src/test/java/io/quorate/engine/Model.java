@@ -423,7 +423,11 @@ final class Model {
     }
     AppliedCommand known = session.results.get(resolve.getSequence());
     if (known != null) {
-      return TestResults.resolve(known.result(), known.index());
+      var result = known.result().toBuilder();
+      if (result.hasResolve()) {
+        result.getResolveBuilder().clearResult();
+      }
+      return TestResults.resolve(result.build(), known.index());
     }
     if (!session.tombstones.contains(resolve.getSequence())
         && session.retainedResults() >= 2 * sessionMaxResults) {

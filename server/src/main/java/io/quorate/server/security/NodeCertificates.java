@@ -319,11 +319,10 @@ public final class NodeCertificates {
 
   /** Returns why a chain is not a node's, as a clause that follows "the certificate". */
   Optional<String> whyNotNode(List<X509Certificate> chain) {
-    return whyNotNodeOrMirror(chain)
-        .or(
-            () ->
-                Optional.of("is a mirror certificate, which can only read the log")
-                    .filter(_ -> isOtherMirror(chain.getFirst())));
+    Optional<String> reason = whyNotNodeOrMirror(chain);
+    return reason.isEmpty() && isOtherMirror(chain.getFirst())
+        ? Optional.of("is a mirror certificate, which can only read the log")
+        : reason;
   }
 
   private Optional<String> whyNotNodeOrMirror(List<X509Certificate> chain) {

@@ -63,7 +63,7 @@ public record WriteValidator(int valueBytes) {
     }
   }
 
-  /** Rejects a request that would make the engine record something harmful for its retries. */
+  /** Rejects a request whose records for retries would escape the engine's limits or accounting. */
   private static void checkRecorded(ProposedCommand proposed) {
     // The recorded result would contain an earlier one, and could be nested without a limit.
     if (proposed.operation().hasResolve() && proposed.sessionId() != 0) {
