@@ -29,8 +29,8 @@ public record Entry(
    * release would compute a different state from an entry, or misread the records that it writes.
    * The semantics of existing versions must never change, because all nodes must agree on them.
    *
-   * <p>Version 2 counts the size of sessions and the check of a replay as work, limits the results
-   * that replays add to a session, and never nests the results of resolves.
+   * <p>Version 2 counts the whole size of results and sessions and the check of a replay as work,
+   * limits the results that replays add to a session, and never nests the results of resolves.
    */
   public static final int VERSION = latestVersion();
 

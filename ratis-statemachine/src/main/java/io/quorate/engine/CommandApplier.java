@@ -193,7 +193,11 @@ final class CommandApplier {
             deferred
                 ? new AppliedCommand(Results.DEFERRED, batch.index(), false)
                 : apply(proposed, ordinal);
-        batch.budget().result(Results.valueBytes(applied.result()));
+        // Each retry or resolve decodes its own copy of a recorded result, with all of its keys.
+        OperationResult result = applied.result();
+        batch
+            .budget()
+            .result(entry.version() >= 2 ? result.getSerializedSize() : Results.valueBytes(result));
         results.add(denied.isEmpty() ? applied : applied.withDenied(denied));
       }
       changes.endEntry(batch, changeLimits());

@@ -16,6 +16,7 @@ import io.quorate.command.ProposedCommand;
 import io.quorate.command.Results;
 import io.quorate.proto.v1.ErrorCode;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
@@ -367,6 +368,24 @@ class SessionTest extends EngineFixture {
           var request = replay.addRequestsBuilder().setResult(Results.DONE);
           request.getIdBuilder().setSessionId(session).setSequence(sequence);
         });
+  }
+
+  @Test
+  void oneEntryReturnsFewCopiesOfALargeResultWithoutValues() {
+    Bytes key = Bytes.utf8("k".repeat(4000));
+    driver.run(TestOperations.put(key, Bytes.EMPTY));
+    var gets = Collections.nCopies(480, TestOperations.get(key).operation());
+    var transaction = TestOperations.of(it -> it.getTransactionBuilder().addAllThen(gets));
+    long session = driver.openSession();
+    driver.run(session, 1, 0, transaction);
+
+    for (var repeated :
+        List.of(
+            ProposedCommand.of(TestOperations.resolve(session, 1)),
+            new ProposedCommand(session, 1, 0, transaction))) {
+      var results = driver.entry(Collections.nCopies(16, repeated).toArray(ProposedCommand[]::new));
+      assertEquals(Results.DEFERRED, results.get(2).result());
+    }
   }
 
   @Test

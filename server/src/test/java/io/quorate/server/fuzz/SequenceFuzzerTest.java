@@ -303,6 +303,8 @@ class SequenceFuzzerTest {
       if (encoded.length > 0) {
         assertTrue(encoded.length < (4 << 20) - 100, "Ratis would refuse " + encoded.length);
         List<AppliedCommand> results = replicas.apply(term, entry, encoded);
+        long bytes = results.stream().mapToLong(it -> it.result().getSerializedSize()).sum();
+        assertTrue(bytes < 3L * Limits.ENTRY_BYTES, "the results of the entry have " + bytes);
         for (int i = 0; i < results.size(); i++) {
           observe(pending.get(i), results.get(i));
         }

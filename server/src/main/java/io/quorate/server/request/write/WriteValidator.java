@@ -1,6 +1,7 @@
 package io.quorate.server.request.write;
 
 import io.quorate.command.Command.ClientOperation;
+import io.quorate.command.DecodedSizeEstimator;
 import io.quorate.command.IdempotencyKey;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.command.Limits;
@@ -12,10 +13,12 @@ import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.DeleteRange;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Precondition;
+import io.quorate.proto.v1.Replay;
 import io.quorate.proto.v1.RequestId;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WriteApi;
+import java.io.IOException;
 
 /**
  * Decodes write requests and rejects those that are invalid or too large. Every interface submits
@@ -55,6 +58,7 @@ public record WriteValidator(int valueBytes) {
         proposed = proposed.with(IdempotencyKey.decode(request.getIdempotencyKey()));
       }
       checkRecorded(proposed);
+      checkReplayedResults(operation);
       return proposed;
     } catch (TooLargeException e) {
       throw RequestException.tooLarge(String.valueOf(e.getMessage()));
@@ -92,6 +96,23 @@ public record WriteValidator(int valueBytes) {
         throw RequestException.invalid(
             "a transaction cannot replay itself; use another sequence number or idempotency key");
       }
+    }
+  }
+
+  /** Limits the heap for a replay's results, which every node decodes, also for each retry. */
+  private static void checkReplayedResults(Operation operation) {
+    if (!operation.getTransaction().hasReplay()) {
+      return;
+    }
+    var encoded = operation.getTransaction().getReplay().toByteString().newCodedInput();
+    try {
+      if (DecodedSizeEstimator.objects(Replay.getDescriptor(), encoded) > Limits.WRITE_VALUES) {
+        throw RequestException.tooLarge(
+            "the results of a replay may have at most %d parts; replay fewer requests at a time"
+                .formatted(Limits.WRITE_VALUES));
+      }
+    } catch (IOException e) {
+      throw RequestException.invalid("cannot decode the replay: " + e.getMessage());
     }
   }
 

@@ -12,6 +12,7 @@ import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
 import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.Entry;
+import io.quorate.command.Limits;
 import io.quorate.command.Requester;
 import io.quorate.command.Results;
 import io.quorate.command.TermIndex;
@@ -130,7 +131,7 @@ class WriteServiceTest {
   }
 
   @Test
-  void aReplayCannotNameItselfOrAnImpossibleUser() throws Exception {
+  void aReplayCannotNameItselfOrExceedTheLimitsOnUsersAndResults() throws Exception {
     String replay = "%s operation { transaction { replay { requests { id { %s } } } } }";
     for (String text :
         List.of(
@@ -140,6 +141,11 @@ class WriteServiceTest {
       var failure = write(TextFormat.parse(text, WriteRequest.class)).exceptionNow();
       assertEquals(ErrorCode.INVALID_ARGUMENT, ((RequestException) failure).error().getCode());
     }
+    String parts = "results { empty {} } ".repeat(Limits.WRITE_VALUES / 2);
+    String large =
+        replay.formatted("", "idempotency_key: 'k' } result { transaction { " + parts + "}");
+    var failure = write(TextFormat.parse(large, WriteRequest.class)).exceptionNow();
+    assertEquals(ErrorCode.TOO_LARGE, ((RequestException) failure).error().getCode());
     String valid = replay.formatted("session_id: 1 sequence: 3", "session_id: 1 sequence: 2");
     assertTrue(write(TextFormat.parse(valid, WriteRequest.class)).join().hasToken());
   }
