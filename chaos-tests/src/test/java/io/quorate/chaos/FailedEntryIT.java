@@ -90,7 +90,11 @@ class FailedEntryIT {
     node.terminate();
 
     assertTrue(skip(node, before).expect(5).err().contains("do not skip"));
-    assertTrue(skip(node, index + 1000).expect(5).err().contains("entry " + index + " fails"));
+    assertTrue(
+        InProcessCli.run("recover", "skip", "--config", node.config().toString())
+            .expect(5)
+            .err()
+            .contains("that fails is " + index));
 
     Path log = node.group().resolve("current");
     OfflineLogEditor.replace(log, index, new byte[] {1});

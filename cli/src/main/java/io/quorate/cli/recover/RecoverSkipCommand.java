@@ -39,8 +39,9 @@ import picocli.CommandLine.Parameters;
 final class RecoverSkipCommand extends Subcommand {
   @Parameters(
       paramLabel = "INDEX",
-      description = "Index of the entry, from the halted nodes' status.")
-  private long index;
+      arity = "0..1",
+      description = "Index of the entry. Without it, the command only finds the first that fails.")
+  private long index = Long.MAX_VALUE;
 
   @Option(names = "--config", paramLabel = "FILE", description = "Configuration file of the node.")
   private @Nullable Path config;
@@ -68,7 +69,7 @@ final class RecoverSkipCommand extends Subcommand {
       var plan = skipper.plan();
       if (plan == null) {
         if (output().json()) output().document(Json.fields().add("skipped", false));
-        else output().line("This node has nothing to skip at index %d.".formatted(index));
+        else output().line("This node has nothing to skip.");
         return ExitCode.OK;
       }
       if (plan.losesWrites() && !acceptLoss && !dryRun) {
@@ -104,7 +105,7 @@ final class RecoverSkipCommand extends Subcommand {
         .line(
             plan.losesWrites()
                 ? "These writes may have been acknowledged, so removing them needs --accept-loss."
-                : "None of these writes was acknowledged.");
+                : "None of these writes was acknowledged, if their leader failed in the same way.");
     if (saved != null) output().line("The original entry is in %s.".formatted(saved));
     if (next != null) output().line("Entry %d fails too; skip it next.".formatted(next.index()));
   }

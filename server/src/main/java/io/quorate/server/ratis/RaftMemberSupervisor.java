@@ -53,10 +53,6 @@ public final class RaftMemberSupervisor implements AutoCloseable {
       "This node has stopped serving requests. To replace its data with the leader's, run: quorate"
           + " replication resync NODE";
 
-  private static final String FAILED_ENTRY_ADVICE =
-      "No file is known to be damaged, and the other nodes may fail in the same way; see \"Entry"
-          + " that no node can apply\" in docs/runbooks/outages.md";
-
   /** The {@link #stopReason} while the snapshot of a full sync is being installed. */
   public static final String FULL_SYNC = "this node is installing the snapshot of a full sync";
 
@@ -260,8 +256,11 @@ public final class RaftMemberSupervisor implements AutoCloseable {
         && isCausedByEntry(cause)
         && hasFailedHereBefore()) {
       // The halt is not recorded, so that a restart with a fixed release or a repaired log ends it.
-      String reason = failure.getMessage() + ". " + FAILED_ENTRY_ADVICE;
-      LOG.error("this node halts: {}", reason);
+      String reason =
+          "a log entry keeps failing; see \"Entry that no node can apply\" in"
+              + " docs/runbooks/outages.md. The "
+              + failure.getMessage();
+      LOG.error("this node has stopped applying entries: {}", reason);
       state.retire(reason);
       stop("failed entry");
     } else if (cause instanceof StorageFullException

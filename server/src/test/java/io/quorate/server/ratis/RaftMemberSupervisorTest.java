@@ -409,7 +409,7 @@ class RaftMemberSupervisorTest {
       assertEquals(List.of("stop"), pollAfter(0));
       division.failureReason = Optional.empty();
     }
-    assertTrue(String.valueOf(state.haltReason()).matches("entry 7.*no node can apply.*"));
+    assertTrue(String.valueOf(state.haltReason()).matches(".*no node can apply.*entry 7"));
     assertEquals(List.of(), pollAfter(60_000));
   }
 

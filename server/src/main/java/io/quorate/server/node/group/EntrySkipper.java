@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * Removes the commands of a log entry that cannot be applied from the log of a stopped member. The
  * entry keeps its term and index, so mirrors, the archive and new members need no special case.
  *
- * <p>Every decision comes from applying the entry to a copy of the state. All members therefore
- * remove the same commands, and none removes a command that it can apply. See
+ * <p>Every decision comes from applying the entry to a copy of the state, so no member removes a
+ * command that it can apply. Unless the failure depends on memory, all remove the same ones. See
  * docs/design/storage.md. Not thread-safe.
  */
 public final class EntrySkipper implements AutoCloseable {
@@ -54,8 +54,8 @@ public final class EntrySkipper implements AutoCloseable {
       boolean losesWrites,
       @Nullable TermIndex nextFailure) {}
 
-  /** Why an entry failed, and whether a leader would have replied to its clients before that. */
-  private record Failure(TermIndex position, Throwable cause, boolean afterResults) {}
+  /** Why an entry failed, and whether its leader could nevertheless have replied to clients. */
+  private record Failure(TermIndex position, Throwable cause, boolean mayHaveReplied) {}
 
   private final DataDirectory directory;
   private final GroupDirectory group;
@@ -96,7 +96,7 @@ public final class EntrySkipper implements AutoCloseable {
     }
     Failure failure = attempt(original, index);
     if (failure == null) {
-      checkHarmless("can apply");
+      refuseUnlessSkipped("applies without an error");
       return null;
     }
     Entry entry = decodeOriginal();
@@ -114,7 +114,7 @@ public final class EntrySkipper implements AutoCloseable {
             failure.cause.toString(),
             removed,
             replacement,
-            failure.afterResults || removed.isEmpty() || removed.stream().anyMatch(isTentative),
+            failure.mayHaveReplied || removed.isEmpty() || removed.stream().anyMatch(isTentative),
             next == null ? null : next.position);
       }
     }
@@ -138,23 +138,22 @@ public final class EntrySkipper implements AutoCloseable {
       long applied = engine.applied().index();
       if (applied >= index) {
         position = new TermIndex(engine.termAt(index), index);
-        checkHarmless("has applied");
+        refuseUnlessSkipped("has been applied");
         return false;
       }
       List<LogSegmentFile> segments = LogSegmentFile.scan(group.log());
       if (segments.isEmpty() || segments.getFirst().start() > applied + 1) {
-        throw RequestException.refused("this node's log does not continue its state; resync it");
+        throw RequestException.refused("this node's log does not continue its state");
       }
       Failure earlier = replay(engine, index - 1);
       if (earlier != null) {
         throw RequestException.refused(
-            "the earlier entry %d fails first: %s"
+            "the first entry that fails is %d; repeat the command with that index. Cause: %s"
                 .formatted(earlier.position.index(), earlier.cause));
       }
       engine.flush();
     } catch (CorruptStateException e) {
-      throw RequestException.corrupt(
-          "this node's data is damaged, so resync it instead: " + e.getMessage());
+      throw RequestException.corrupt("this node's data is damaged: " + e.getMessage());
     }
     OfflineLogEditor.forEachEncoded(
         group.log(),
@@ -177,12 +176,12 @@ public final class EntrySkipper implements AutoCloseable {
     }
   }
 
-  /** Refuses to go on if a node with data has the effects of the original entry. */
-  private void checkHarmless(String verb) throws IOException {
+  /** Refuses an entry that does not fail, unless it was skipped already or this is a witness. */
+  private void refuseUnlessSkipped(String finding) throws IOException {
     if (!group.isWitness(false) && Files.notExists(savedEntry())) {
       throw RequestException.refused(
-          "this node %s the entry at %s, whose writes may have been acknowledged; do not skip that entry on any node"
-              .formatted(verb, position));
+          "the entry at %s %s on this node, so its writes may have been acknowledged; do not skip it on any node"
+              .formatted(position, finding));
     }
   }
 
@@ -238,7 +237,8 @@ public final class EntrySkipper implements AutoCloseable {
       if (!RaftMemberSupervisor.isCausedByEntry(e)) {
         throw e;
       }
-      return new Failure(at, e, reported.get());
+      // The leader may have had more heap or stack than this process.
+      return new Failure(at, e, reported.get() || e instanceof VirtualMachineError);
     }
   }
 
