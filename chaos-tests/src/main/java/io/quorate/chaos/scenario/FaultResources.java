@@ -62,6 +62,8 @@ final class FaultResources implements AutoCloseable {
   private void mount(Cluster cluster) {
     for (var node : cluster.nodes()) {
       var image = cluster.directory().resolve(node.name() + ".img");
+      // The default reserve would take much of such a small disk.
+      node.set("disk.min_free_bytes", "16MiB");
       var disk = LoopDisk.mount(image, node.data(), DISK_MEGABYTES);
       disks.put(node, disk);
       cluster.onClose(disk::close);

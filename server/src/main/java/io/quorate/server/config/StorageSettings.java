@@ -129,7 +129,7 @@ public final class StorageSettings {
           bytes(0, 1024 * 1024 * GIB),
           256 * MIB,
           256 * MIB,
-          16 * MIB,
+          64 * MIB,
           "The free space below which the disk is considered full. While the disks of a majority of"
               + " voters are full, only writes that free space are accepted.");
 
