@@ -20,6 +20,7 @@ import io.quorate.store.AppliedPosition;
 import io.quorate.store.Batch;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.ColumnFamily;
+import io.quorate.store.CompactionControl;
 import io.quorate.store.EmptyRanges;
 import io.quorate.store.Keyspace;
 import io.quorate.store.RecordHasher;
@@ -36,7 +37,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /*
@@ -510,18 +510,14 @@ public final class Engine implements AutoCloseable {
     return headers.stats();
   }
 
-  /**
-   * Reclaims the disk space of records whose deletion has been flushed, instead of waiting for
-   * later writes to trigger compaction. This is slow, and must not be called on the apply thread.
-   *
-   * @param spareBytes the amount of disk space that compaction may use temporarily
-   */
-  public void compact(LongSupplier spareBytes) {
+  /** Deletes the trimmed changes that a flush leaves. Must not be called on the apply thread. */
+  public void dropTrimmedChanges() {
     store.moveOutOfLevel0(ColumnFamily.CHANGE, Keyspace.change(trimmedTo));
     store.dropFiles(ColumnFamily.CHANGE, Keyspace.change(trimmedTo));
-    store.compact(ColumnFamily.KV, spareBytes);
-    store.compact(ColumnFamily.DOCUMENT, spareBytes);
-    store.compact(ColumnFamily.VECTOR, spareBytes);
+  }
+
+  public CompactionControl compactions() {
+    return store.compactions();
   }
 
   /** Returns whether {@link #compactDeletedRanges} has work to do. */

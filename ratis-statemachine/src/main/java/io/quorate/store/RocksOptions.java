@@ -31,13 +31,15 @@ final class RocksOptions implements AutoCloseable {
   /**
    * Options that delay the compaction of a bottommost SST file until one day after its creation. By
    * default, RocksDB rewrites such a file as soon as no snapshot needs its old versions. That would
-   * happen constantly, because every read opens and closes a snapshot. The Java API has no setter
-   * for this option.
+   * happen constantly, because every read opens and closes a snapshot. They also count a file's
+   * metadata toward its size limit, without which {@link SpaceReclaimer} could not split a block.
+   * The Java API has no setters for these options.
    */
-  private static final Properties DELAYED_BOTTOMMOST_COMPACTION = new Properties();
+  private static final Properties UNLISTED_OPTIONS = new Properties();
 
   static {
-    DELAYED_BOTTOMMOST_COMPACTION.setProperty("bottommost_file_compaction_delay", "86400");
+    UNLISTED_OPTIONS.setProperty("bottommost_file_compaction_delay", "86400");
+    UNLISTED_OPTIONS.setProperty("target_file_size_is_upper_bound", "true");
   }
 
   private static final int FILE_OPENING_THREADS = 4;
@@ -137,7 +139,7 @@ final class RocksOptions implements AutoCloseable {
 
   private ColumnFamilyOptions family(long writeBufferBytes) {
     return own(
-        ColumnFamilyOptions.getColumnFamilyOptionsFromProps(DELAYED_BOTTOMMOST_COMPACTION)
+        ColumnFamilyOptions.getColumnFamilyOptionsFromProps(UNLISTED_OPTIONS)
             .setWriteBufferSize(writeBufferBytes)
             .setMaxWriteBufferNumber(3)
             // Compact level 0 at 8 files, twice the default. This halves the number of level 0

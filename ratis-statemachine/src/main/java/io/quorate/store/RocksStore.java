@@ -22,7 +22,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ByteBufferGetStatus;
 import org.rocksdb.Checkpoint;
@@ -41,6 +40,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 import org.rocksdb.SstFileReader;
+import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
@@ -68,9 +68,6 @@ public final class RocksStore implements StateReader, AutoCloseable {
 
   private static final int TOMBSTONES_PER_RECORD = 10;
 
-  /** About the most that one step of a compaction reads, given the sizes of files and levels. */
-  private static final long COMPACTION_STEP_BYTES = 1L << 30;
-
   /** The format of an empty state in every release. Only applying a log entry raises it. */
   private static final int INITIAL_FORMAT = 1;
 
@@ -81,6 +78,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
   private final RocksOptions options;
   private final RocksDB db;
   private final Map<ColumnFamily, ColumnFamilyHandle> families;
+  private final CompactionControl compactions;
 
   /**
    * The writes that have not been passed to RocksDB yet. Every read except a point lookup first
@@ -139,11 +137,13 @@ public final class RocksStore implements StateReader, AutoCloseable {
       Path directory,
       RocksOptions options,
       RocksDB db,
-      Map<ColumnFamily, ColumnFamilyHandle> families) {
+      Map<ColumnFamily, ColumnFamilyHandle> families,
+      List<ColumnFamily> suspended) {
     this.directory = directory;
     this.options = options;
     this.db = db;
     this.families = families;
+    this.compactions = new CompactionControl(this, suspended);
     var familyIds = new EnumMap<ColumnFamily, Integer>(ColumnFamily.class);
     families.forEach((columnFamily, family) -> familyIds.put(columnFamily, family.getID()));
     this.writeBuffer = new WriteBuffer(familyIds);
@@ -194,6 +194,8 @@ public final class RocksStore implements StateReader, AutoCloseable {
           .setCreateIfMissing(create)
           .setCreateMissingColumnFamilies(create)
           .setErrorIfExists(create);
+      List<ColumnFamily> suspended = CompactionControl.suspendedAtOpen(directory);
+      suspended.forEach(family -> options.family(family).setDisableAutoCompactions(true));
       var descriptors = new ArrayList<ColumnFamilyDescriptor>();
       for (ColumnFamily columnFamily : ColumnFamily.values()) {
         descriptors.add(
@@ -214,7 +216,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
       for (ColumnFamily columnFamily : ColumnFamily.values()) {
         families.put(columnFamily, opened.next());
       }
-      return new RocksStore(directory, options, db, families);
+      return new RocksStore(directory, options, db, families, suspended);
     } catch (RocksDBException e) {
       options.close();
       throw StorageErrors.of("opening " + directory, e);
@@ -674,12 +676,21 @@ public final class RocksStore implements StateReader, AutoCloseable {
         });
   }
 
-  /**
-   * Compacts a column family to remove deleted records, a few files at a time, using no more
-   * temporary disk space than {@code spareBytes} allows. See {@link SpaceReclaimer}.
-   */
-  public void compact(ColumnFamily columnFamily, LongSupplier spareBytes) {
-    new SpaceReclaimer(this, columnFamily, spareBytes).run();
+  public CompactionControl compactions() {
+    return compactions;
+  }
+
+  /** Compacts a whole column family. Returns false if that was aborted for lack of space. */
+  boolean compact(ColumnFamily columnFamily) {
+    return use(
+        "compacting files",
+        database -> {
+          try (var options = new CompactRangeOptions()) {
+            options.setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized);
+            var all = new KeyRange(Bytes.EMPTY, Bytes.EMPTY);
+            return compactRange(database, family(columnFamily), all, options);
+          }
+        });
   }
 
   /**
@@ -717,17 +728,18 @@ public final class RocksStore implements StateReader, AutoCloseable {
 
   /**
    * Fully compacts each column family that has a large compaction backlog, as after a bulk import,
-   * so that most of the resulting files remain unchanged. Skips a column family if the disk has no
-   * room for a copy of it. This is slow, but closing the store cancels it.
+   * so that most of the resulting files remain unchanged. Skips a column family whose compactions
+   * are suspended. This is slow, but closing the store cancels it.
    */
   public void compactIfBacklogged() {
     for (ColumnFamily columnFamily : ColumnFamily.values()) {
-      use("compacting files", database -> compactIfBacklogged(database, family(columnFamily)));
+      use("compacting files", database -> compactIfBacklogged(database, columnFamily));
     }
   }
 
-  private @Nullable Void compactIfBacklogged(RocksDB database, ColumnFamilyHandle family)
+  private @Nullable Void compactIfBacklogged(RocksDB database, ColumnFamily columnFamily)
       throws RocksDBException {
+    ColumnFamilyHandle family = family(columnFamily);
     var levels = database.getColumnFamilyMetaData(family).levels();
     long totalBytes = levels.stream().mapToLong(LevelMetaData::size).sum();
     // Estimate the compaction backlog as all of level 0 plus RocksDB's pending bytes. RocksDB
@@ -735,7 +747,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
     long pendingBytes =
         levels.getFirst().size()
             + database.getLongProperty(family, "rocksdb.estimate-pending-compaction-bytes");
-    if (pendingBytes <= totalBytes / 16 || !hasRoomFor(2 * totalBytes)) {
+    if (pendingBytes <= totalBytes / 16 || compactions.isSuspended(columnFamily)) {
       return null;
     }
     try (var options = new CompactRangeOptions()) {
@@ -765,9 +777,8 @@ public final class RocksStore implements StateReader, AutoCloseable {
       throws RocksDBException {
     ColumnFamilyHandle family = family(columnFamily);
     KeyRange range = deletedRanges.get(columnFamily);
-    long totalBytes = database.getColumnFamilyMetaData(family).size();
     try (var options = new CompactRangeOptions()) {
-      if (range != null && hasRoomFor(2 * Math.min(totalBytes, COMPACTION_STEP_BYTES))) {
+      if (range != null && !compactions.isSuspended(columnFamily)) {
         // The last level keeps the tombstones that a snapshot needed when they arrived there.
         options.setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized);
         drainWriteBuffer(database);
@@ -780,8 +791,11 @@ public final class RocksStore implements StateReader, AutoCloseable {
     return null;
   }
 
-  /** Runs a manual compaction, which {@link #close} cancels. */
-  private void compactRange(
+  /**
+   * Runs a manual compaction, which {@link #close} cancels. Returns false if it was aborted for
+   * lack of space.
+   */
+  private boolean compactRange(
       RocksDB database, ColumnFamilyHandle family, KeyRange range, CompactRangeOptions options)
       throws RocksDBException {
     options.setExclusiveManualCompaction(false);
@@ -795,23 +809,19 @@ public final class RocksStore implements StateReader, AutoCloseable {
       if (!closing) {
         database.compactRange(family, range.start().array(), range.end().array(), options);
       }
+      return true;
     } catch (RocksDBException e) {
       if (closing) {
         throw closedException();
+      }
+      if (e.getStatus() != null && e.getStatus().getCode() == Status.Code.Incomplete) {
+        return false;
       }
       throw e;
     } finally {
       synchronized (manualCompactions) {
         manualCompactions.remove(options);
       }
-    }
-  }
-
-  private boolean hasRoomFor(long bytes) {
-    try {
-      return DiskSpace.usable(directory) > bytes;
-    } catch (IOException e) {
-      throw StorageErrors.of("measuring " + directory, e);
     }
   }
 

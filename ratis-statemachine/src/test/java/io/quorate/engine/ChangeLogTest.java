@@ -285,7 +285,7 @@ class ChangeLogTest extends EngineFixture {
       driver.put("a", "v");
     }
     driver.engine.flush();
-    driver.engine.compact(() -> 1_000_000);
+    driver.engine.dropTrimmedChanges();
     assertTrue(driver.engine.stats().diskBytes() < 1_000_000, driver.engine.stats()::toString);
   }
 

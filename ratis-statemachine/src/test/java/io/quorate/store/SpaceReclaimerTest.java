@@ -76,7 +76,8 @@ class SpaceReclaimerTest {
       compactToLastLevel(store);
       write(store, deleted, false);
       long full = store.diskBytes();
-      store.compact(ColumnFamily.KV, () -> SPARE_BYTES);
+      store.compactions().limit(SPARE_BYTES, true);
+      store.compactions().reclaim(() -> SPARE_BYTES, true);
       long left = store.diskBytes();
       assertTrue(left < full - TOTAL_BYTES / 3, left + " bytes are left of " + full);
       for (int i = 0; i < KEYS; i++) {

@@ -113,9 +113,7 @@ final class MirrorState implements AutoCloseable {
     local.observeWith(opened -> policies.onApplied(opened.applied(), opened.authPolicy()));
     resources.add(this::closeEngine);
     this.indexes =
-        resources.add(
-            new SearchIndexes(
-                directory.root(), local, () -> disk.space() == DiskSpace.FULL, this::onCorruption));
+        resources.add(new SearchIndexes(directory.root(), local, disk::usage, this::onCorruption));
     local.indexes(indexes::of);
     this.snapshots = newSnapshotOrigin();
   }
@@ -142,7 +140,7 @@ final class MirrorState implements AutoCloseable {
             local,
             config.get(StorageSettings.FLUSH_BYTES),
             config.get(StorageSettings.FLUSH_INTERVAL),
-            disk::spareBytes));
+            disk::usage));
     resources.add(
         new BackgroundTask("quorate-mirror-record", this::saveConfirmation).every(SAVE_INTERVAL));
   }

@@ -126,7 +126,7 @@ final class GroupStorage {
             core.state,
             core.config.get(StorageSettings.FLUSH_BYTES),
             core.config.get(StorageSettings.FLUSH_INTERVAL),
-            core.node.disk()::spareBytes));
+            core.node.disk()::usage));
     core.every(MinMatchIndexTracker.INTERVAL, minMatchIndex);
   }
 

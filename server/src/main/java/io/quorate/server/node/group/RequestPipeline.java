@@ -98,7 +98,8 @@ final class RequestPipeline {
         });
     this.indexes =
         core.resources.add(
-            new SearchIndexes(core.directory.root(), core.state, core::isDiskFull, onCorruption));
+            new SearchIndexes(
+                core.directory.root(), core.state, core.node.disk()::usage, onCorruption));
     core.state.indexes(indexes::of);
     var source =
         new MemberReadSource(

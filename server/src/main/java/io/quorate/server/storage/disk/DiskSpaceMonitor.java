@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.StorageSettings;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -115,15 +116,11 @@ public final class DiskSpaceMonitor implements AutoCloseable {
     return space;
   }
 
-  /** Returns the size of the file system, and its free space as of the last poll. */
+  /** Measures the file system. */
   public DiskUsage usage() {
+    File file = dataDir.toFile();
     return new DiskUsage(
-        usableBytes, dataDir.toFile().getTotalSpace(), config.fullBytes(), space == DiskSpace.FULL);
-  }
-
-  /** Returns the usable bytes left on a {@code FULL} disk, or -1 if the disk is not full. */
-  public long spareBytes() {
-    return space == DiskSpace.FULL ? usableBytes : -1;
+        file.getUsableSpace(), file.getTotalSpace(), config.fullBytes(), space == DiskSpace.FULL);
   }
 
   /**

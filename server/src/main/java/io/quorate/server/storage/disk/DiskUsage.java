@@ -8,4 +8,17 @@ package io.quorate.server.storage.disk;
  * @param minFreeBytes the available space below which the disk is considered full
  * @param full whether the node currently considers the disk full
  */
-public record DiskUsage(long availableBytes, long capacityBytes, long minFreeBytes, boolean full) {}
+public record DiskUsage(long availableBytes, long capacityBytes, long minFreeBytes, boolean full) {
+  /**
+   * Returns the most that a compaction or an index merge may write: half of the space above the
+   * reserve, or half of what is left of the reserve if that is more. Freeing space takes space.
+   */
+  public long spareBytes() {
+    return Math.max(availableBytes - minFreeBytes, Math.min(availableBytes, minFreeBytes)) / 2;
+  }
+
+  /** Returns whether indexing may add data, which it may until half of the reserve is left. */
+  public boolean allowsIndexing() {
+    return availableBytes > minFreeBytes / 2;
+  }
+}

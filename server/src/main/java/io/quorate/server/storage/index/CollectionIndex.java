@@ -84,6 +84,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
 
   private final Path directory;
 
+  final DiskLimitedMergePolicy mergeLimit;
   final IndexWriter writer;
   private DirectoryReader reader;
 
@@ -167,7 +168,9 @@ abstract class CollectionIndex<C> implements AutoCloseable {
 
   CollectionIndex(Path directory, IndexWriterConfig config) throws IOException {
     this.directory = directory;
+    this.mergeLimit = new DiskLimitedMergePolicy(config.getMergePolicy());
     config
+        .setMergePolicy(mergeLimit)
         .setCommitOnClose(false)
         .setRAMBufferSizeMB((double) HeapShare.INDEX_BUFFER.bytes() / (1 << 20))
         .setMaxFullFlushMergeWaitMillis(0)
@@ -214,10 +217,11 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   }
 
   /**
-   * Optionally adapts segment merging to the backlog. Returns true if indexing should pause until
-   * the merges have caught up.
+   * Starts the merges that are due, such as those that did not fit earlier. Returns true if
+   * indexing should pause until the merges have caught up.
    */
   boolean scheduleMerges(boolean isBulkLoading) throws IOException {
+    writer.maybeMerge();
     return false;
   }
 
@@ -454,7 +458,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
         isSweeping
             ? documents - sweptKeyCount
             : pending.size() + view.operations() - lastReadChange;
-    if (hasRoom && scheduleMerges(backlog > BULK_LOAD_SIZE)) {
+    if (scheduleMerges(backlog > BULK_LOAD_SIZE)) {
       isComplete = false;
       commitIfDue();
       return false;
@@ -467,8 +471,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     }
     boolean isRefreshDue = System.nanoTime() - refreshedNanos > QUIET_PERIOD_NANOS;
     IndexSnapshot<C> older = previousSnapshot;
-    if (isRefreshDue && older != null && older.touched().size() > BATCH_SIZE) {
-      // Do not keep the queue of a bulk load on the heap until the next write.
+    if (isRefreshDue && older != null && isCostly(older)) {
       previousSnapshot = null;
       older.reader().decRef();
     }
@@ -503,6 +506,16 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     commitIfDue();
     caughtUpPosition = pending.isEmpty() ? position.at(view, lastReadChange) : null;
     return isQuiet ? !isComplete : pending.size() >= BATCH_SIZE;
+  }
+
+  /**
+   * Returns whether an old snapshot should not be kept until the next write, because it holds the
+   * queue of a bulk load, or merged segments whose disk space is wanted.
+   */
+  private boolean isCostly(IndexSnapshot<C> older) {
+    return older.touched().size() > BATCH_SIZE
+        || older.reader().maxDoc() > reader.maxDoc()
+        || !hasRoom;
   }
 
   /**
@@ -563,7 +576,11 @@ abstract class CollectionIndex<C> implements AutoCloseable {
 
   /** Returns whether the index has no work to do until the next write is applied. */
   boolean isIdle() throws IOException {
-    return !isSweeping && isComplete && pending.isEmpty() && !writer.hasUncommittedChanges();
+    return !isSweeping
+        && isComplete
+        && pending.isEmpty()
+        && !writer.hasUncommittedChanges()
+        && (hasRoom || previousSnapshot == null);
   }
 
   /**
@@ -717,8 +734,9 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   }
 
   private void commitIfDue() throws IOException {
-    if (writer.hasUncommittedChanges()
-        && System.nanoTime() - committedNanos > COMMIT_INTERVAL_NANOS) {
+    // The last commit keeps the segments that have been merged since.
+    long intervalNanos = hasRoom ? COMMIT_INTERVAL_NANOS : QUIET_PERIOD_NANOS;
+    if (writer.hasUncommittedChanges() && System.nanoTime() - committedNanos > intervalNanos) {
       commit();
     }
   }

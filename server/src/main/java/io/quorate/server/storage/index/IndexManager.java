@@ -13,6 +13,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.ThreadPriority;
+import io.quorate.server.storage.disk.DiskUsage;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.DurableFiles;
@@ -38,6 +39,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -99,7 +101,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   private final Path directory;
   private final SnapshotIndexFiles received;
   private final LocalState state;
-  private final BooleanSupplier diskIsFull;
+  private final Supplier<DiskUsage> disk;
   private final Map<Long, ManagedIndex<I>> indexes = new ConcurrentHashMap<>();
   private final AtomicLong searches = new AtomicLong();
   private final Consumer<CorruptStateException> onCorruption;
@@ -158,8 +160,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
    * Starts managing the indexes of one kind.
    *
    * @param groupDirectory the group's directory, in which this manager uses one subdirectory
-   * @param diskIsFull whether the disk is full; no index is rebuilt then, because the remaining
-   *     space is reserved for the log
+   * @param disk measures the free space, which limits index builds and merges
    * @param onCorruption the callback to invoke if the state is found to be corrupt
    */
   IndexManager(
@@ -167,13 +168,13 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
       IndexPool.Capacity capacity,
       Path groupDirectory,
       LocalState state,
-      BooleanSupplier diskIsFull,
+      Supplier<DiskUsage> disk,
       Consumer<CorruptStateException> onCorruption) {
     this.kind = kind;
     this.directory = groupDirectory.resolve(kind.name);
     this.received = new SnapshotIndexFiles(groupDirectory, kind.name);
     this.state = state;
-    this.diskIsFull = diskIsFull;
+    this.disk = disk;
     this.onCorruption = onCorruption;
     this.pool = new IndexPool<>(capacity);
     this.isStarting = Files.isDirectory(directory);
@@ -338,7 +339,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
    * true if no work remains until the next write.
    */
   private boolean catchUp(StateView view, long viewGeneration) throws IOException {
-    hasRoom = !diskIsFull.getAsBoolean();
+    hasRoom = !disk.get().full();
     if (viewGeneration != generation) {
       load(view, viewGeneration);
     }
@@ -369,7 +370,8 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
       managed.isAttached = index.attach(view, generation);
       return false;
     }
-    if ((hasRoom || !index.isSweeping()) && index.step(view)) {
+    index.mergeLimit.abortOversized();
+    if ((!index.isLoading() || disk.get().allowsIndexing()) && index.step(view)) {
       poller.wake();
     }
     long now = System.nanoTime();
@@ -613,6 +615,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
           I index = kind.opener.open(content, managed.directory);
           try {
             index.onDamaged(poller::wake);
+            index.mergeLimit.limitTo(() -> disk.get().spareBytes());
             index.update(content);
             index.setHasRoom(hasRoom);
             managed.isAttached = index.attach(view, generation);

@@ -7,6 +7,7 @@ import io.quorate.document.SearchIndex;
 import io.quorate.document.TextFields;
 import io.quorate.proto.v1.IndexProgress;
 import io.quorate.proto.v1.RecallEstimate;
+import io.quorate.server.storage.disk.DiskUsage;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.CorruptStateException;
 import java.io.IOException;
@@ -14,7 +15,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -50,13 +50,13 @@ public final class SearchIndexes implements AutoCloseable {
    * Starts maintaining the vector and full-text indexes for the documents of a Raft group.
    *
    * @param directory the Raft group's directory
-   * @param diskIsFull whether the disk is full, in which case no index is rebuilt
+   * @param disk measures the free space, which limits index builds and merges
    * @param onCorruption the callback to invoke if the node's data is found to be corrupt
    */
   public SearchIndexes(
       Path directory,
       LocalState state,
-      BooleanSupplier diskIsFull,
+      Supplier<DiskUsage> disk,
       Consumer<CorruptStateException> onCorruption) {
     this.vectors =
         new IndexManager<>(
@@ -69,7 +69,7 @@ public final class SearchIndexes implements AutoCloseable {
             IndexPool.Capacity.ofThisProcess(),
             directory,
             state,
-            diskIsFull,
+            disk,
             onCorruption);
     this.text =
         new IndexManager<>(
@@ -78,7 +78,7 @@ public final class SearchIndexes implements AutoCloseable {
             IndexPool.Capacity.ofThisProcess(),
             directory,
             state,
-            diskIsFull,
+            disk,
             onCorruption);
     this.recall =
         new RecallMonitor(state, RecallMonitor.Timing.DEFAULT, System::nanoTime, onCorruption);

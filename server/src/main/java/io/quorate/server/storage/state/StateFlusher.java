@@ -3,16 +3,18 @@ package io.quorate.server.storage.state;
 import io.quorate.engine.Engine;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.concurrent.BackgroundTask;
+import io.quorate.server.storage.disk.DiskUsage;
 import io.quorate.store.StorageFullException;
 import java.time.Duration;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Flushes RocksDB's memtables on a background thread once the unflushed data exceeds a size or age
  * limit, or would take too long to replay. RocksDB runs without a WAL, so after a crash the Raft
  * log is replayed from the last flushed entry.
  *
- * <p>A second thread compacts the key ranges in which tombstones slow down scans.
+ * <p>A second thread compacts the key ranges in which tombstones slow down scans. The flusher also
+ * owns the {@link StateCompactor}.
  */
 public final class StateFlusher implements AutoCloseable {
   /** How soon after a write the size of the unflushed data is checked. */
@@ -33,7 +35,8 @@ public final class StateFlusher implements AutoCloseable {
   private final LocalState state;
   private final long flushBytes;
   private final long intervalNanos;
-  private final LongSupplier spareBytes;
+  private final Supplier<DiskUsage> disk;
+  private final StateCompactor reclaimer;
   private final BackgroundTask task;
   private final BackgroundTask compactor;
   private volatile Deadline nextCompaction = Deadline.after(Duration.ZERO);
@@ -43,18 +46,17 @@ public final class StateFlusher implements AutoCloseable {
   /**
    * Starts the flusher thread.
    *
-   * @param spareBytes the supplier of the remaining free bytes if the disk is full, or -1
-   *     otherwise. On a full disk, the flusher uses this space for compactions that remove deleted
-   *     data
+   * @param disk measures the free space, which limits the compactions
    */
   public StateFlusher(
-      LocalState state, long flushBytes, Duration interval, LongSupplier spareBytes) {
-    this.spareBytes = spareBytes;
+      LocalState state, long flushBytes, Duration interval, Supplier<DiskUsage> disk) {
+    this.disk = disk;
     this.state = state;
     this.flushBytes = flushBytes;
     this.intervalNanos = interval.toNanos();
     this.task = new BackgroundTask("quorate-flusher", this::poll);
     this.compactor = new BackgroundTask("quorate-compactor", this::compactDeletedRanges);
+    this.reclaimer = new StateCompactor(state, interval, disk);
     // The periodic run starts the compactions that become necessary without any writes.
     task.every(interval);
     state.onChange(() -> task.wakeIn(CHECK_DELAY));
@@ -65,8 +67,9 @@ public final class StateFlusher implements AutoCloseable {
       compactor.wakeBy(nextCompaction);
     }
     long applyNanos = state.applyNanos();
+    // On a full disk, deletes are flushed early, because only then do they free space.
     long maxAgeNanos =
-        applyNanos - flushedApplyNanos < MAX_APPLY_TIME.toNanos()
+        applyNanos - flushedApplyNanos < MAX_APPLY_TIME.toNanos() && !disk.get().full()
             ? intervalNanos
             : Math.min(intervalNanos, MIN_INTERVAL.toNanos());
     if (state.query(engine -> flushIfDue(engine, maxAgeNanos)).orElse(false)) {
@@ -78,33 +81,25 @@ public final class StateFlusher implements AutoCloseable {
   }
 
   private boolean flushIfDue(Engine engine, long maxAgeNanos) {
-    boolean flushed = engine.durable().equals(engine.applied());
-    long spare = spareBytes.getAsLong();
-    if (flushed && spare < 0) {
+    if (engine.durable().equals(engine.applied())) {
       return false;
     }
     boolean due =
         engine.unflushedBytes() >= flushBytes || System.nanoTime() - lastFlushNanos >= maxAgeNanos;
     if (due) {
       try {
-        if (!flushed) {
-          engine.flush();
-        }
+        engine.flush();
       } catch (StorageFullException e) {
         state.markDiskFull("the state could not be made durable: " + e.getMessage());
         throw e;
-      }
-      if (spare >= 0) {
-        engine.compact(spareBytes);
       }
     }
     return due;
   }
 
   private void compactDeletedRanges() {
-    // A request that arrived during the previous run does not include the pause after it. On a full
-    // disk, only the flusher may compact.
-    if (!nextCompaction.isPast() || spareBytes.getAsLong() >= 0) {
+    // A request that arrived during the previous run does not include the pause after it.
+    if (!nextCompaction.isPast()) {
       return;
     }
     long began = System.nanoTime();
@@ -122,5 +117,6 @@ public final class StateFlusher implements AutoCloseable {
   public void close() {
     task.close();
     compactor.close();
+    reclaimer.close();
   }
 }

@@ -14,6 +14,7 @@ import io.quorate.engine.Engine;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
 import io.quorate.server.TestOperations;
+import io.quorate.server.storage.disk.TestDisks;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.StoreOptions;
 import io.quorate.testing.TestSeed;
@@ -197,7 +198,7 @@ class IndexManagerTest {
         new IndexPool.Capacity(CAPACITY, idleTimeout),
         directory,
         state,
-        () -> false,
+        () -> TestDisks.EMPTY,
         damage -> {
           throw damage;
         });

@@ -32,6 +32,7 @@ import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.proto.v1.SearchExplanation;
 import io.quorate.proto.v1.Value;
 import io.quorate.server.TestOperations;
+import io.quorate.server.storage.disk.TestDisks;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.Hash128;
 import io.quorate.store.StoreOptions;
@@ -466,7 +467,7 @@ class IndexedVectorsTest {
         IndexPool.Capacity.ofThisProcess(),
         directory,
         stateOf(engine),
-        () -> false,
+        () -> TestDisks.EMPTY,
         damage -> {
           throw damage;
         });
@@ -854,7 +855,7 @@ class IndexedVectorsTest {
               new SearchIndexes(
                   directory,
                   stateOf(engine),
-                  () -> false,
+                  () -> TestDisks.EMPTY,
                   damage -> {
                     throw damage;
                   });

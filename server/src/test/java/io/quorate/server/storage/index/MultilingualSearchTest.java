@@ -15,6 +15,7 @@ import io.quorate.proto.v1.Hit;
 import io.quorate.proto.v1.ListCollections;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.server.TestOperations;
+import io.quorate.server.storage.disk.TestDisks;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
@@ -47,7 +48,7 @@ class MultilingualSearchTest {
         new SearchIndexes(
             directory,
             state,
-            () -> indexerPaused,
+            () -> indexerPaused ? TestDisks.FULL : TestDisks.EMPTY,
             damage -> {
               throw damage;
             });

@@ -10,6 +10,7 @@ import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.server.TestOperations;
+import io.quorate.server.storage.disk.TestDisks;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
@@ -42,7 +43,7 @@ class SearchCancellationTest {
       fill(engine, options.build());
       var state = new LocalState(Runnable::run);
       state.onOpened(engine);
-      try (var indexes = new SearchIndexes(directory, state, () -> false, _ -> {});
+      try (var indexes = new SearchIndexes(directory, state, () -> TestDisks.EMPTY, _ -> {});
           var view = engine.view()) {
         await()
             .atMost(Duration.ofMinutes(1))

@@ -17,6 +17,7 @@ import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.proto.v1.SearchResult;
 import io.quorate.server.TestOperations;
+import io.quorate.server.storage.disk.TestDisks;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.DurableFiles;
 import io.quorate.store.StoreOptions;
@@ -95,7 +96,7 @@ class SearchIndexesTest {
         () -> {
           niceness = niceness();
           steps.incrementAndGet();
-          return isFull;
+          return isFull ? TestDisks.FULL : TestDisks.EMPTY;
         },
         damage -> {
           throw damage;

@@ -3,6 +3,7 @@ package io.quorate.server.storage.state;
 import static org.awaitility.Awaitility.await;
 
 import io.quorate.engine.Engine;
+import io.quorate.server.storage.disk.TestDisks;
 import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,7 +16,8 @@ class StateFlusherTest {
     var state = new LocalState(Runnable::run);
     try (var engine = Engine.open(directory, StoreOptions.SMALL)) {
       state.onOpened(engine);
-      try (var _ = new StateFlusher(state, Long.MAX_VALUE, Duration.ofHours(1), () -> -1)) {
+      try (var _ =
+          new StateFlusher(state, Long.MAX_VALUE, Duration.ofHours(1), () -> TestDisks.EMPTY)) {
         engine.advance(1, 0);
         state.addApplyTime(Duration.ofSeconds(1).toNanos());
         state.applied(engine.applied());
