@@ -61,6 +61,7 @@ def keys():
     assert call("getUsage", prefix="a/").count == 2
     assert len(call("queryUsage", body={"prefix": "a/"}).prefixes) == 2
     assert call("getDiskUsage", "_local").total_bytes > 0
+    assert call("compactDisk", "_local").total_bytes > 0
     assert len(call("batchGetKeys", body={"keys": ["a/b"]}).items) == 1
     compare = {"key": "a/b", "revision": put.revision}
     steps = [{"put": {"key": "a/d", "value": "3"}}, {"get": {"key": "a/c"}}]

@@ -11,6 +11,7 @@ import io.quorate.cli.cluster.NodeCommand;
 import io.quorate.cli.cluster.StatusCommand;
 import io.quorate.cli.cluster.SwitchoverCommand;
 import io.quorate.cli.data.CollectionCommand;
+import io.quorate.cli.data.CompactCommand;
 import io.quorate.cli.data.DocCommand;
 import io.quorate.cli.data.KvCommand;
 import io.quorate.cli.data.LeaseCommand;
@@ -82,6 +83,7 @@ final class SubcommandRegistry {
     ALL.put("txn", TxnCommand::new);
     ALL.put("resolve", ResolveCommand::new);
     ALL.put("usage", UsageCommand::new);
+    ALL.put("compact", CompactCommand::new);
     ALL.put("status", StatusCommand::new);
     ALL.put("health", HealthCommand::new);
     ALL.put("top", TopCommand::new);

@@ -184,6 +184,7 @@ class MainTest {
             "kv scan k",
             "kv export",
             "usage",
+            "compact n1",
             "locks",
             "lease list",
             "collection list",

@@ -228,6 +228,7 @@ final class AccessCases {
     admin(ClusterGrpc.getSetReplicationModeMethod(), "", REJECTED);
     admin(ClusterGrpc.getRollbacksMethod(), "", OK);
     admin(ClusterGrpc.getResyncMethod(), "", OK);
+    admin(ClusterGrpc.getCompactDiskMethod(), "", OK);
     admin(ClusterGrpc.getScrubMethod(), "", OK);
     admin(ClusterGrpc.getPromoteMirrorMethod(), "dry_run: true", REJECTED);
     admin(SnapshotsGrpc.getOpenMethod(), "group_id: '$GROUP' reader_id: 'test'", OK);
@@ -344,6 +345,7 @@ final class AccessCases {
             "GET /v1/debug/threads",
             "DELETE /v1/nodes/n1/drain",
             "GET /v1/nodes/_local/resync",
+            "POST /v1/nodes/_local/compact",
             "DELETE /v1/nodes/_local/staged-backup",
             "GET /v1/nodes/_local/rollbacks",
             "GET /v1/nodes/n1/rollbacks",

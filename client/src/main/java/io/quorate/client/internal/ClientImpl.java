@@ -86,7 +86,12 @@ public final class ClientImpl implements QuorateClient {
    * @param address the node to ask, or null for any node
    */
   public <Q, A> A query(@Nullable String address, MethodDescriptor<Q, A> method, Q request) {
-    var timeout = context.settings.timeout();
+    return query(address, method, request, context.settings.timeout());
+  }
+
+  /** Works like {@link #query(String, MethodDescriptor, Object)}, with another timeout. */
+  public <Q, A> A query(
+      @Nullable String address, MethodDescriptor<Q, A> method, Q request, Duration timeout) {
     return address == null
         ? unary.query(method, request, timeout)
         : unary.queryNode(address, method, request, timeout);

@@ -86,6 +86,7 @@ record AuthorizationInterceptor(
           .putAll(
               rule(
                   CLUSTER_ADMIN,
+                  ClusterGrpc.getCompactDiskMethod(),
                   ClusterGrpc.getConfigureReplicationMethod(),
                   SnapshotsGrpc.getOpenMethod()))
           .putAll(

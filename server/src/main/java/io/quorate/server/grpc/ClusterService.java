@@ -6,6 +6,7 @@ import io.quorate.proto.v1.ClientList;
 import io.quorate.proto.v1.ClientsRequest;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.CompactDiskRequest;
 import io.quorate.proto.v1.DirectoryUsage;
 import io.quorate.proto.v1.ElectionList;
 import io.quorate.proto.v1.ElectionsRequest;
@@ -188,6 +189,11 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   @Override
   public void measureDisk(MeasureDiskRequest request, StreamObserver<DirectoryUsage> reply) {
     replies.sendResult(reply, node::measureDisk);
+  }
+
+  @Override
+  public void compactDisk(CompactDiskRequest request, StreamObserver<DirectoryUsage> reply) {
+    replies.sendResult(reply, node::compactDisk);
   }
 
   @Override

@@ -50,6 +50,7 @@ import io.quorate.server.rpc.NodeHandlers;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.CommandText;
 import io.quorate.server.storage.disk.DirectoryMeter;
+import io.quorate.server.storage.state.StateCompactor;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -253,6 +254,12 @@ final class MirrorAdmin implements ClusterApi, AuthApi, NodeHandlers {
 
   @Override
   public DirectoryUsage measureDisk() {
+    return disk.measure();
+  }
+
+  @Override
+  public DirectoryUsage compactDisk() {
+    StateCompactor.compact(mirror.state().local(), mirror.disk()::usage);
     return disk.measure();
   }
 

@@ -273,6 +273,15 @@ final class NodeAdmin implements NodeHandlers {
   }
 
   @Override
+  public DirectoryUsage compactDisk() {
+    serving
+        .open()
+        .orElseThrow(() -> RequestException.unavailable("this node's group is not open"))
+        .compact();
+    return disk.measure();
+  }
+
+  @Override
   public ResyncReply resync(ResyncRequest request, Caller caller) {
     // Without a repository, the request would replace this node's data with the leader's.
     if (request.getRepository().isEmpty()

@@ -30,6 +30,9 @@ public interface NodeHandlers {
   /** Measures the parts of this node's data directory. */
   DirectoryUsage measureDisk();
 
+  /** Compacts this node's database, and then measures the data directory. */
+  DirectoryUsage compactDisk();
+
   /** Starts to replace this node's data, or reports the progress. */
   ResyncReply resync(ResyncRequest request, Caller caller);
 

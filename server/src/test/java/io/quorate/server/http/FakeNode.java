@@ -150,6 +150,11 @@ final class FakeNode implements NodeHealth, NodeHandlers {
   }
 
   @Override
+  public DirectoryUsage compactDisk() {
+    return measureDisk();
+  }
+
+  @Override
   public DirectoryUsage measureDisk() {
     return DirectoryUsage.getDefaultInstance();
   }

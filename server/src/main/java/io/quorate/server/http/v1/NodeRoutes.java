@@ -151,6 +151,12 @@ public record NodeRoutes(AdminCalls admin) {
                 Target.class,
                 DirectoryUsage.class,
                 (target, call) -> admin.onNode(target.node(), call, admin.handlers()::measureDisk)),
+        Route.v1("POST", PATH + "/compact", "compactDisk", "frees the space of deleted records")
+            .other(
+                CLUSTER_ADMIN,
+                Target.class,
+                DirectoryUsage.class,
+                (target, call) -> admin.onNode(target.node(), call, admin.handlers()::compactDisk)),
         Route.v1("GET", PATH + "/rollbacks", "listRollbacks", "lists sets of rolled-back writes")
             .other(
                 UNCONFIRMED_ADMIN,

@@ -43,6 +43,7 @@ import io.quorate.server.request.write.Proposer;
 import io.quorate.server.rpc.NativeTransport;
 import io.quorate.server.shipping.LogShipper;
 import io.quorate.server.storage.state.AuthPolicyStore;
+import io.quorate.server.storage.state.StateCompactor;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -392,6 +393,11 @@ public final class Group implements AutoCloseable {
   /** Returns whether this node is a witness, which stores the log but no data. */
   public boolean isWitness() {
     return core.witness;
+  }
+
+  /** See {@link StateCompactor#compact}. */
+  public void compact() {
+    StateCompactor.compact(core.state, core.node.disk()::usage);
   }
 
   public NodeStatus status() {
