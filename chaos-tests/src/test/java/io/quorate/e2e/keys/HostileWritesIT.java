@@ -1,14 +1,19 @@
 package io.quorate.e2e.keys;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
 import io.quorate.chaos.Clusters;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.proto.v1.ClientFrame;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.ListChanges;
@@ -21,7 +26,6 @@ import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -31,16 +35,19 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class HostileWritesIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
+  private static final ByteString KEY = ByteString.copyFromUtf8("k");
+  private static final ByteString COUNTER = ByteString.copyFromUtf8("counter");
+
   @RegisterExtension final Clusters clusters = new Clusters();
   private Cluster cluster;
 
-  @BeforeEach
-  void start() {
+  private void start() {
     cluster = clusters.start(Cluster.named("hostile-writes").inProcess());
   }
 
   @Test
   void aChainOfResolvesHaltsNoNode() {
+    start();
     sendResolves(60);
 
     cluster.leader().direct().put("k", "v", TIMEOUT);
@@ -49,7 +56,8 @@ class HostileWritesIT {
 
   @Test
   void aChainOfResolvesLeavesNoChangeThatAWatchCannotRead() {
-    var request = WatchRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
+    start();
+    var request = WatchRequest.newBuilder().setKey(KEY).build();
     var watches =
         cluster.nodes().stream()
             .map(node -> WatchGrpc.newBlockingStub(node.direct().channel()).watch(request))
@@ -92,6 +100,7 @@ class HostileWritesIT {
 
   @Test
   void aWriteThatDoesNotFitInALogEntryIsRefusedAndTheLeaderStays() {
+    start();
     var leader = cluster.leader();
     long term = leader.direct().status(TIMEOUT).getTerm();
     for (var node : List.of(leader, cluster.followers().getFirst())) {
@@ -103,6 +112,36 @@ class HostileWritesIT {
       assertTrue(stub(node).write(replay(4_190_000)).getResult().hasTransaction());
     }
     assertEquals(term, cluster.leader().direct().status(TIMEOUT).getTerm());
+  }
+
+  @Test
+  void aClientThatDoesNotReadLargeResultsExhaustsNoHeap() {
+    cluster = clusters.start(Cluster.named("unread-results").heap("256m"));
+    cluster.leader().direct().put("k", "v".repeat(1_500_000), TIMEOUT);
+    for (var node : List.of(cluster.leader(), cluster.followers().getFirst())) {
+      // A stream starts 256 such writes at once, and their results would need 384 MB.
+      var frame = ClientFrame.newBuilder();
+      for (int id = 1; id <= 256; id++) {
+        var transaction =
+            frame.addRequestsBuilder().setId(id).getWriteBuilder().getOperationBuilder();
+        frame.getRequestsBuilder(id - 1).getWriteBuilder().setTimeoutMs(60_000);
+        transaction.getTransactionBuilder().addThenBuilder().getGetBuilder().setKey(KEY);
+        transaction.getTransactionBuilder().addThenBuilder().getPutBuilder().setKey(COUNTER);
+      }
+      long target = counter() + 256;
+      var call = node.direct().channel().newCall(KvGrpc.getStreamMethod(), CallOptions.DEFAULT);
+      call.start(new ClientCall.Listener<>() {}, new Metadata());
+      call.sendMessage(frame.build());
+      await().atMost(Cluster.TIMEOUT).until(() -> counter() == target);
+      call.cancel("done", null);
+    }
+    cluster.awaitAllServing();
+  }
+
+  private long counter() {
+    var read = ReadRequest.newBuilder();
+    read.getGetBuilder().setKey(COUNTER);
+    return stub(cluster.leader()).read(read.build()).getGet().getKv().getVersion();
   }
 
   private static WriteRequest replay(int resultBytes) {

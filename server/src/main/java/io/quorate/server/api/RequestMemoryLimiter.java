@@ -95,6 +95,14 @@ public final class RequestMemoryLimiter {
     return all.used();
   }
 
+  /**
+   * Returns whether unsent results, which are charged without a check, have taken a client beyond
+   * the whole limit, or all clients far beyond it.
+   */
+  public synchronized boolean isOverdrawn(String client) {
+    return all.heldBy(client) > limit || all.used() - limit > limit / 2;
+  }
+
   /** Returns how many times a request has been denied memory. */
   public synchronized long rejections() {
     return rejections;

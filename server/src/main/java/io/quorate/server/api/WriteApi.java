@@ -1,9 +1,13 @@
 package io.quorate.server.api;
 
 import io.quorate.command.MetadataValueOrder;
+import io.quorate.command.Results;
 import io.quorate.proto.OperationInfo;
 import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.Error;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import java.util.List;
@@ -15,6 +19,9 @@ import java.util.concurrent.Executor;
  * {@link RequestException}. Thread-safe; never blocks.
  */
 public interface WriteApi {
+  /** The size up to which a result is delivered however little memory is free. */
+  int SMALL_RESULT_BYTES = 16 << 10;
+
   /**
    * Submits a batch of writes, which share one log entry if they fit. Returns one future for each
    * write, in request order. A write's own timeout applies if it expires before the deadline of the
@@ -48,6 +55,24 @@ public interface WriteApi {
       }
     }
     return false;
+  }
+
+  /** Estimates the heap of a reply, which exceeds its encoded size if it has many small records. */
+  static long heapBytes(WriteReply reply) {
+    return Math.max(reply.getSerializedSize(), Results.valueBytes(reply.getResult()));
+  }
+
+  /** Returns the error that replaces the reply to a write whose result cannot be delivered. */
+  static RequestException resultDropped(WriteReply reply, String reason) {
+    return new RequestException(
+        Error.newBuilder()
+            .setCode(ErrorCode.RESULT_TOO_LARGE)
+            .setOutcome(Outcome.APPLIED)
+            .setMessage(
+                "the write was applied, but its result of %d bytes %s"
+                    .formatted(reply.getSerializedSize(), reason))
+            .setIndex(reply.getToken().getIndex())
+            .build());
   }
 
   /** Returns whether the operation asks for vectors from a collection's embedder. */

@@ -543,7 +543,10 @@ final class KvStream implements StreamObserver<ByteString> {
 
   private void enqueueReply(Reply reply, RequestMemoryLimiter.Reservation memory) {
     QueuedReply queued = new QueuedReply(reply, reply.getSerializedSize(), memory);
-    memory.resize(reply.hasRead() ? Math.max(memory.bytes(), queued.size()) : queued.size());
+    memory.resize(
+        reply.hasRead()
+            ? Math.max(memory.bytes(), queued.size())
+            : Math.max(queued.size(), WriteApi.heapBytes(reply.getWrite())));
     unreadBytes.addAndGet(queued.size());
     replyQueue.add(queued);
     task.signal();

@@ -13,7 +13,6 @@ import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.PeerFrame.KindCase;
 import io.quorate.proto.internal.v1.PeerHello;
 import io.quorate.proto.internal.v1.TermReply;
-import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.WriteRequest;
@@ -50,6 +49,9 @@ import java.util.function.BooleanSupplier;
  * event loop, must not block, and report failures as {@link RequestException}.
  */
 public final class PeerRequestDispatcher implements AutoCloseable {
+  /** The backlog of responses to one peer above which large results of writes are dropped. */
+  private static final long MAX_UNSENT_BYTES = 2L * Dialer.MAX_FRAME_BYTES;
+
   /** Computes the response to a request from the peer with the given ID. */
   public interface RequestHandler {
     CompletableFuture<PeerFrame.Builder> handle(String peer, PeerFrame request);
@@ -160,6 +162,9 @@ public final class PeerRequestDispatcher implements AutoCloseable {
     private boolean handshakeDone;
     private boolean terminated;
 
+    /** The size of the frames that were sent since the connection last had room. */
+    private long unsentBytes;
+
     ServedStream(ServerCallStreamObserver<PeerFrame> replies) {
       this.replies = replies;
     }
@@ -256,9 +261,18 @@ public final class PeerRequestDispatcher implements AutoCloseable {
     }
 
     private void reply(PeerFrame.Builder frame) {
-      PeerFrame built = frames.stamp(frame);
       synchronized (replies) {
         if (!terminated && !consensus.isIsolated()) {
+          unsentBytes = replies.isReady() ? 0 : unsentBytes;
+          if (unsentBytes > MAX_UNSENT_BYTES && frame.hasForwarded()) {
+            var results = frame.getForwarded().getResultsList().stream();
+            frame.setForwarded(
+                ForwardReply.newBuilder()
+                    .addAllResults(
+                        results.map(it -> limitSize(it, WriteApi.SMALL_RESULT_BYTES)).toList()));
+          }
+          PeerFrame built = frames.stamp(frame);
+          unsentBytes += built.getSerializedSize();
           replies.onNext(built);
         }
       }
@@ -369,17 +383,9 @@ public final class PeerRequestDispatcher implements AutoCloseable {
     if (result.getSerializedSize() <= remainingBytes || result.hasError()) {
       return result;
     }
-    String message =
-        "the write was applied, but its result of "
-            + result.getSerializedSize()
-            + " bytes is too large to forward; send such writes directly to the leader";
+    String reason = "is too large to forward; send such writes directly to the leader";
     return ForwardResult.newBuilder()
-        .setError(
-            Error.newBuilder()
-                .setCode(ErrorCode.RESULT_TOO_LARGE)
-                .setOutcome(Outcome.APPLIED)
-                .setMessage(message)
-                .setIndex(result.getReply().getToken().getIndex()))
+        .setError(WriteApi.resultDropped(result.getReply(), reason).error())
         .build();
   }
 }

@@ -20,6 +20,7 @@ import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.Principal;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.RequestTrace;
 import io.quorate.server.api.RequestTrace.Phase;
 import io.quorate.server.api.WriteApi;
@@ -91,6 +92,35 @@ public final class WriteService implements WriteApi {
 
   @Override
   public List<CompletableFuture<WriteReply>> writeAll(
+      List<WriteRequest> writes, RequestContext call, Executor replyExecutor) {
+    var replies = new ArrayList<>(route(writes, call, replyExecutor));
+    for (int i = 0; i < replies.size(); i++) {
+      WriteRequest write = writes.get(i);
+      // A retry returns the result of whichever write had its identity before.
+      if (write.getSessionId() != 0
+          || write.hasIdempotencyKey()
+          || WriteApi.returnsValues(write.getOperation())) {
+        replies.set(i, replies.get(i).thenApply(reply -> requireMemory(reply, call.caller())));
+      }
+    }
+    return replies;
+  }
+
+  /**
+   * Drops a large result if too many are unsent. Its size is unknown until the write is applied, so
+   * a client that does not read its replies could otherwise exhaust the heap with small requests.
+   */
+  private static WriteReply requireMemory(WriteReply reply, Caller caller) {
+    if (WriteApi.heapBytes(reply) > WriteApi.SMALL_RESULT_BYTES
+        && RequestMemoryLimiter.ofThisProcess().isOverdrawn(caller.client())) {
+      throw WriteApi.resultDropped(
+          reply,
+          "was dropped, because too many replies are unread; send fewer such writes at once");
+    }
+    return reply;
+  }
+
+  private List<CompletableFuture<WriteReply>> route(
       List<WriteRequest> writes, RequestContext call, Executor replyExecutor) {
     if (!consensus.leadership().isLeader() || mustForward.test(call.caller())) {
       return proposer.entryVersion() >= Entry.VERSION
