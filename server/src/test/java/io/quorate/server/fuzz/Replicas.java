@@ -37,7 +37,7 @@ final class Replicas implements AutoCloseable {
   private static final StoreOptions WITHOUT_CACHES =
       new StoreOptions(4 << 20, 16 << 20, 1 << 20, 0, 0, 64, 1);
 
-  private record Logged(long term, long index, byte[] entry, List<AppliedCommand> results) {}
+  private record Logged(long term, long index, Bytes entry, List<AppliedCommand> results) {}
 
   private final Path directory;
   private final SplittableRandom random;
@@ -61,7 +61,7 @@ final class Replicas implements AutoCloseable {
 
   List<AppliedCommand> apply(long term, Entry entry, byte[] encoded) {
     long index = Math.max(0, running.applied().index()) + 1;
-    var logged = new Logged(term, index, encoded, running.apply(term, index, entry));
+    var logged = new Logged(term, index, Bytes.wrap(encoded), running.apply(term, index, entry));
     log.add(logged);
     follow(reopened, logged);
     follow(restored, logged);
@@ -77,7 +77,7 @@ final class Replicas implements AutoCloseable {
   }
 
   private static void follow(Engine engine, Logged logged) {
-    var results = engine.apply(logged.term, logged.index, EntryCodec.decode(logged.entry));
+    var results = engine.apply(logged.term, logged.index, EntryCodec.decode(logged.entry.array()));
     for (int i = 0; i < results.size(); i++) {
       assertEquals(logged.results.get(i), results.get(i), "result " + i);
     }
