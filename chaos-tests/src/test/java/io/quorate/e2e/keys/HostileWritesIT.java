@@ -39,6 +39,8 @@ class HostileWritesIT {
   private static final ByteString COUNTER = ByteString.copyFromUtf8("counter");
 
   @RegisterExtension final Clusters clusters = new Clusters();
+
+  @SuppressWarnings("NullAway.Init") // Each test starts its cluster.
   private Cluster cluster;
 
   private void start() {
