@@ -4,7 +4,9 @@ import io.quorate.store.SpaceReclaimer.Table;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
@@ -37,8 +39,23 @@ public final class CompactionControl {
   private final RocksStore store;
   private final Set<ColumnFamily> suspended = ConcurrentHashMap.newKeySet();
 
-  /** Whether a compaction may have outlasted its suspension. Used only by {@link #limit}. */
+  /** The last compaction of each family that freed little space. Guarded by this object. */
+  private final Map<ColumnFamily, FutileRun> futileRuns = new EnumMap<>(ColumnFamily.class);
+
+  /** Whether a suspended family may still have a compaction running. Used by {@link #limit}. */
   private boolean mayOverrun;
+
+  /** Whether {@link #limit} has replaced the estimate of {@link #suspendedAtOpen}. */
+  private boolean hasMeasured;
+
+  /** The tombstones that a compaction removed and kept, and the oldest snapshot at its start. */
+  private record FutileRun(long removed, long kept, long oldestSnapshot) {
+    boolean wouldRepeat(long deletions, long snapshot, boolean isFull) {
+      return kept > 0
+          ? deletions == kept && snapshot == oldestSnapshot && snapshot != 0
+          : !isFull && deletions < 2 * removed;
+    }
+  }
 
   CompactionControl(RocksStore store, List<ColumnFamily> suspended) {
     this.store = store;
@@ -61,7 +78,7 @@ public final class CompactionControl {
    * Suspends or resumes RocksDB's compactions. Called frequently, always by the same thread.
    *
    * @param spareBytes the most that one compaction may write
-   * @param isFull whether the disk is full, which aborts a compaction that has outlasted its
+   * @param isFull whether the disk is full, which aborts the compactions that started before a
    *     suspension
    * @return whether any family is suspended
    */
@@ -72,6 +89,7 @@ public final class CompactionControl {
           for (ColumnFamily family : FAMILIES) {
             limit(db, family, spareBytes);
           }
+          hasMeasured = true;
           if (isFull && mayOverrun) {
             mayOverrun = false;
             db.abortAllCompactions();
@@ -85,18 +103,22 @@ public final class CompactionControl {
     var files = db.getColumnFamilyMetaData(store.family(family));
     long largest = Math.min(files.size(), files.levels().getFirst().size() + MAX_COMPACTION_BYTES);
     // The margin keeps the space that an aborted compaction returns from starting it again.
-    boolean suspend = (isSuspended(family) ? 2 * largest : largest) > spareBytes;
+    boolean suspend = (hasMeasured && isSuspended(family) ? 2 * largest : largest) > spareBytes;
     if (suspend ? suspended.add(family) : suspended.remove(family)) {
       mayOverrun |= suspend;
       db.setOptions(
           store.family(family),
           MutableColumnFamilyOptions.builder().setDisableAutoCompactions(suspend).build());
+      if (suspend) {
+        store.cancelManualCompactions();
+      }
     }
   }
 
   /**
    * Runs the compactions that are due: of families in which a quarter of the records is deleted, or
-   * any record if the disk is full, and those that RocksDB would run if it were not suspended.
+   * any record if the disk is full, and those that RocksDB would run if it were not suspended. A
+   * compaction that freed little is repeated only after more deletes or the release of a snapshot.
    *
    * @return whether deleted records were found, which a snapshot may have kept from being removed
    */
@@ -104,15 +126,7 @@ public final class CompactionControl {
     boolean found = false;
     for (ColumnFamily family : FAMILIES) {
       var reclaimer = new SpaceReclaimer(store, family, spareBytes);
-      List<Table> tables = reclaimer.levels().stream().flatMap(List::stream).toList();
-      double share =
-          (double) SpaceReclaimer.sum(tables, Table::deletions)
-              / Math.max(1, SpaceReclaimer.sum(tables, Table::values));
-      long bytes = SpaceReclaimer.bytes(tables);
-      if (isFull ? share > 0 : Math.min(1, share) * bytes >= bytes / 4 + MIN_DELETED_BYTES) {
-        found = true;
-        compact(family, reclaimer, false);
-      }
+      found |= removeDeleted(family, reclaimer, isFull);
       if (isSuspended(family)) {
         List<List<Table>> levels = reclaimer.levels();
         long lastBytes = SpaceReclaimer.bytes(levels.getLast());
@@ -125,6 +139,32 @@ public final class CompactionControl {
       }
     }
     return found;
+  }
+
+  private boolean removeDeleted(ColumnFamily family, SpaceReclaimer reclaimer, boolean isFull) {
+    List<Table> tables = reclaimer.tables();
+    long deletions = SpaceReclaimer.sum(tables, Table::deletions);
+    double share = (double) deletions / Math.max(1, SpaceReclaimer.sum(tables, Table::values));
+    long bytes = SpaceReclaimer.bytes(tables);
+    double expectedBytes = Math.min(1, share) * bytes;
+    if (isFull ? deletions == 0 : expectedBytes < bytes / 4 + MIN_DELETED_BYTES) {
+      return false;
+    }
+    long snapshot =
+        store.use(
+            "reading a property", db -> db.getLongProperty("rocksdb.oldest-snapshot-sequence"));
+    FutileRun last = futileRuns.get(family);
+    if (last != null && last.wouldRepeat(deletions, snapshot, isFull)) {
+      return last.kept > 0;
+    }
+    futileRuns.remove(family);
+    boolean isComplete = compact(family, reclaimer, false);
+    tables = reclaimer.tables();
+    if (isComplete && bytes - SpaceReclaimer.bytes(tables) < expectedBytes / 8) {
+      long kept = SpaceReclaimer.sum(tables, Table::deletions);
+      futileRuns.put(family, new FutileRun(deletions - kept, kept, snapshot));
+    }
+    return true;
   }
 
   /** Removes all flushed records that are obsolete. Returns false if some files were skipped. */

@@ -719,10 +719,10 @@ public final class RocksStore implements StateReader, AutoCloseable {
     use(
         "moving files",
         database -> {
-          try (var options = new CompactRangeOptions().setExclusiveManualCompaction(false)) {
-            database.compactRange(family(columnFamily), new byte[0], end.array(), options);
+          try (var options = new CompactRangeOptions()) {
+            var range = new KeyRange(Bytes.EMPTY, end);
+            return compactRange(database, family(columnFamily), range, options);
           }
-          return null;
         });
   }
 
@@ -789,6 +789,12 @@ public final class RocksStore implements StateReader, AutoCloseable {
       deletedRanges.remove(columnFamily);
     }
     return null;
+  }
+
+  void cancelManualCompactions() {
+    synchronized (manualCompactions) {
+      manualCompactions.forEach(compaction -> compaction.setCanceled(true));
+    }
   }
 
   /**
@@ -995,9 +1001,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
   @Override
   public void close() {
     closing = true;
-    synchronized (manualCompactions) {
-      manualCompactions.forEach(compaction -> compaction.setCanceled(true));
-    }
+    cancelManualCompactions();
     var lock = lifecycle.writeLock();
     lock.lock();
     try {

@@ -1,16 +1,20 @@
 package io.quorate.store;
 
 import io.quorate.command.Bytes;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SequencedSet;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.CompactionOptions;
 import org.rocksdb.CompressionType;
@@ -25,7 +29,7 @@ import org.rocksdb.TableProperties;
  *
  * <p>Level 0 is moved to an empty level, a few files at a time. Each other level is merged into the
  * next, a key range at a time. A file that overlaps too many lower files is split first. A step
- * that cannot fit is skipped without writing anything.
+ * that cannot fit, or whose input a checkpoint would keep on the disk, is skipped.
  *
  * <p>An instance serves one run, on one thread. Closing the store waits for at most one step.
  */
@@ -96,7 +100,7 @@ final class SpaceReclaimer {
         return;
       }
       compact(names(step), target, fileBytes(spareBytes));
-      // A newer file would take the older ones along.
+      // Stop if these files remain, because RocksDB would add them to the input of the next step.
       if (levels().getFirst().stream().anyMatch(table -> names(step).contains(table.name))) {
         return;
       }
@@ -104,19 +108,20 @@ final class SpaceReclaimer {
   }
 
   private void mergeLevel(int level, Predicate<Table> selected, long maxBytes) {
-    var remaining = new ArrayDeque<>(names(levels().get(level).stream().filter(selected).toList()));
+    var remaining =
+        new LinkedHashSet<>(names(levels().get(level).stream().filter(selected).toList()));
     while (!remaining.isEmpty() && writtenBytes < maxBytes) {
       mergeFirst(level, remaining);
     }
   }
 
   /** Compacts the longest run of leading files that fits, or else splits or skips the first. */
-  private void mergeFirst(int level, Deque<String> remaining) {
+  private void mergeFirst(int level, SequencedSet<String> remaining) {
     long spareBytes = spare.getAsLong();
     List<List<Table>> levels = levels();
     int target = nextLevel(levels, level);
     List<Table> lower = target == level ? List.of() : levels.get(target);
-    String first = remaining.element();
+    String first = remaining.getFirst();
     List<Table> run =
         levels.get(level).stream()
             .dropWhile(table -> !table.name.equals(first))
@@ -132,11 +137,11 @@ final class SpaceReclaimer {
         break;
       }
     }
-    remaining.remove();
+    remaining.removeFirst();
     if (!step.isEmpty()) {
       step.forEach(table -> remaining.remove(table.name));
-      // RocksDB adds the overlapping files to the input.
-      compact(names(step), target, fileBytes(spareBytes));
+      var input = Stream.concat(step.stream(), overlap(step, lower).stream()).toList();
+      compact(names(input), target, fileBytes(spareBytes));
     } else if (!run.isEmpty()) {
       List<Table> overlap = overlap(run.subList(0, 1), lower);
       split(run.getFirst(), level, overlap, spareBytes).reversed().forEach(remaining::addFirst);
@@ -145,14 +150,15 @@ final class SpaceReclaimer {
 
   /**
    * Returns the size of the input, which bounds the output. A single lower file cannot be divided,
-   * so the share that the tombstones are expected to delete is subtracted from it.
+   * so the share that the tombstones are expected to delete is subtracted from it. They may delete
+   * nothing, so at most half is subtracted, which keeps the output within twice the spare space.
    */
   private static long outputBytes(List<Table> upper, List<Table> overlap) {
     double deleted =
         overlap.size() == 1
             ? (double) sum(upper, Table::deletions) / Math.max(1, overlap.getFirst().values)
             : 0;
-    return bytes(upper) + (long) (bytes(overlap) * Math.max(0, 1 - deleted));
+    return bytes(upper) + (long) (bytes(overlap) * Math.max(0.5, 1 - deleted));
   }
 
   /** Splits a file within its level if that helps, and returns the pieces. */
@@ -180,6 +186,10 @@ final class SpaceReclaimer {
 
   /** Compacts files into a level, and returns the output files. */
   private List<String> compact(List<String> names, int level, long fileBytes) {
+    if (names.stream().anyMatch(this::isInCheckpoint)) {
+      isComplete = false;
+      return List.of();
+    }
     return store.use(
         "compacting",
         db -> {
@@ -200,6 +210,20 @@ final class SpaceReclaimer {
             };
           }
         });
+  }
+
+  /** Returns whether a file has another hard link, so that deleting it would free no space. */
+  private boolean isInCheckpoint(String name) {
+    try {
+      return (int) Files.getAttribute(store.directory().resolve(name), "unix:nlink") > 1;
+    } catch (IOException | UnsupportedOperationException e) {
+      // RocksDB reports a file that is missing or unreadable.
+      return false;
+    }
+  }
+
+  List<Table> tables() {
+    return levels().stream().flatMap(List::stream).toList();
   }
 
   /** Returns the files of each level, in key order. Level 0 starts with the newest file. */

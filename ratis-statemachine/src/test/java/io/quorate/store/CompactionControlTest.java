@@ -130,6 +130,49 @@ class CompactionControlTest {
     assertFalse(store.compactions().reclaim(() -> AMPLE_BYTES, false));
   }
 
+  @Test
+  void rewritesNoFileThatACheckpointKeeps(@TempDir Path other) {
+    suspend();
+    List<Bytes> keys = keys(100);
+    put(keys, 10_000);
+    reclaimWithinSpareBytes();
+    List<Path> files = store.liveFiles();
+    store.linkFiles(other.resolve("checkpoint"));
+    delete(keys.subList(0, 50));
+    reclaimWithinSpareBytes();
+    assertTrue(store.liveFiles().containsAll(files));
+    StateDirectory.delete(other.resolve("checkpoint"));
+    reclaimWithinSpareBytes();
+    assertTrue(store.diskBytes(KV) < 550_000, store.diskBytes(KV) + " bytes");
+  }
+
+  @Test
+  void waitsForTheSnapshotThatKeepsDeletedRecords() {
+    suspend();
+    List<Bytes> keys = keys(100);
+    put(keys, 10_000);
+    try (var _ = store.snapshot()) {
+      delete(keys.subList(0, 50));
+      reclaimWithinSpareBytes();
+      List<Path> files = store.liveFiles();
+      reclaimWithinSpareBytes();
+      assertEquals(files, store.liveFiles());
+    }
+    reclaimWithinSpareBytes();
+    assertTrue(store.diskBytes(KV) < 550_000, store.diskBytes(KV) + " bytes");
+  }
+
+  @Test
+  void doesNotKeepRewritingLargeValuesBecauseSmallOnesAreDeleted() {
+    put(keys(1000), 20_000);
+    for (boolean expected : List.of(true, false)) {
+      List<Bytes> small = keys(2000);
+      put(small, 100);
+      delete(small);
+      assertEquals(expected, store.compactions().reclaim(() -> AMPLE_BYTES, false));
+    }
+  }
+
   private void suspend() {
     put(keys(1), 1);
     assertTrue(store.compactions().limit(0, false));

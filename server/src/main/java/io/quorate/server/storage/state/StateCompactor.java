@@ -10,12 +10,16 @@ import io.quorate.server.storage.disk.DiskUsage;
 import java.time.Duration;
 import java.util.concurrent.FutureTask;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Drives the {@link io.quorate.store.CompactionControl} of the state. One thread follows the free
  * space, and another runs the compactions that free some.
  */
 public final class StateCompactor implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(StateCompactor.class);
+
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(200);
 
   /** More spare space than writes and compactions can use up in {@link #AMPLE_CHECK_INTERVAL}. */
@@ -52,10 +56,17 @@ public final class StateCompactor implements AutoCloseable {
   private void limit() {
     DiskUsage usage = disk.get();
     limiter.wakeIn(usage.spareBytes() > AMPLE_BYTES ? AMPLE_CHECK_INTERVAL : CHECK_INTERVAL);
+    boolean wasShortOfSpace = isShortOfSpace;
     isShortOfSpace =
         state
             .query(it -> it.compactions().limit(usage.spareBytes(), usage.full()) || usage.full())
             .orElse(false);
+    if (isShortOfSpace != wasShortOfSpace) {
+      LOG.info(
+          "compactions {}: {} bytes of disk space are available",
+          isShortOfSpace ? "run in small steps to save space" : "run normally again",
+          usage.availableBytes());
+    }
     if (isShortOfSpace) {
       reclaimer.wakeIn(URGENT_DELAY);
     }

@@ -36,7 +36,7 @@ public final class StateFlusher implements AutoCloseable {
   private final long flushBytes;
   private final long intervalNanos;
   private final Supplier<DiskUsage> disk;
-  private final StateCompactor reclaimer;
+  private final StateCompactor stateCompactor;
   private final BackgroundTask task;
   private final BackgroundTask compactor;
   private volatile Deadline nextCompaction = Deadline.after(Duration.ZERO);
@@ -56,7 +56,7 @@ public final class StateFlusher implements AutoCloseable {
     this.intervalNanos = interval.toNanos();
     this.task = new BackgroundTask("quorate-flusher", this::poll);
     this.compactor = new BackgroundTask("quorate-compactor", this::compactDeletedRanges);
-    this.reclaimer = new StateCompactor(state, interval, disk);
+    this.stateCompactor = new StateCompactor(state, interval, disk);
     // The periodic run starts the compactions that become necessary without any writes.
     task.every(interval);
     state.onChange(() -> task.wakeIn(CHECK_DELAY));
@@ -117,6 +117,6 @@ public final class StateFlusher implements AutoCloseable {
   public void close() {
     task.close();
     compactor.close();
-    reclaimer.close();
+    stateCompactor.close();
   }
 }
