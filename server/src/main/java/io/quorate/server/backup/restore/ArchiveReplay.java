@@ -158,6 +158,10 @@ final class ArchiveReplay implements Closeable {
         if (engine.unflushedBytes() > FLUSH_BYTES) {
           var _ = engine.flush();
         }
+        long spareBytes = (DiskSpace.usable(work) - reserveBytes) / 2;
+        if (engine.compactions().limit(spareBytes, false)) {
+          engine.compactions().reclaim(() -> spareBytes, false);
+        }
         done += link.segment().sizeBytes();
       }
     }
