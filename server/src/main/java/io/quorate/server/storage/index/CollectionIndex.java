@@ -458,7 +458,8 @@ abstract class CollectionIndex<C> implements AutoCloseable {
         isSweeping
             ? documents - sweptKeyCount
             : pending.size() + view.operations() - lastReadChange;
-    if (scheduleMerges(backlog > BULK_LOAD_SIZE)) {
+    // On a full disk, the merges may never fit.
+    if (scheduleMerges(backlog > BULK_LOAD_SIZE) && hasRoom) {
       isComplete = false;
       commitIfDue();
       return false;

@@ -73,6 +73,11 @@ final class DeferredGraphMergePolicy extends FilterMergePolicy {
     }
     var merges = new MergeSpecification();
     merges.add(new OneMerge(batch));
+    // The batch may not fit on the disk until other merges have freed space.
+    MergeSpecification otherMerges = super.findMerges(trigger, others, context);
+    if (otherMerges != null) {
+      otherMerges.merges.forEach(merges::add);
+    }
     return merges;
   }
 

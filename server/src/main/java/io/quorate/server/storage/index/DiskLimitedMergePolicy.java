@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reduces the merges of another policy to those that fit in the spare disk space. Thread-safe. */
 final class DiskLimitedMergePolicy extends FilterMergePolicy {
+  private static final int MIN_SPACE_FACTOR = 2;
   private static final int MAX_SPACE_FACTOR = 16;
 
   /** The running merges. */
@@ -30,7 +31,7 @@ final class DiskLimitedMergePolicy extends FilterMergePolicy {
   private volatile LongSupplier spareBytes = () -> Long.MAX_VALUE;
 
   /** The space that a merge needs per byte, since it may copy its output to a compound file. */
-  private final AtomicInteger spaceFactor = new AtomicInteger(2);
+  private final AtomicInteger spaceFactor = new AtomicInteger(MIN_SPACE_FACTOR);
 
   DiskLimitedMergePolicy(MergePolicy policy) {
     super(policy);
@@ -109,6 +110,9 @@ final class DiskLimitedMergePolicy extends FilterMergePolicy {
     @Override
     public void mergeFinished(boolean success, boolean segmentDropped) throws IOException {
       merges.remove(this);
+      if (success) {
+        spaceFactor.updateAndGet(factor -> Math.max(factor / 2, MIN_SPACE_FACTOR));
+      }
       // Lucene would keep the output of an aborted merge until the writer is closed.
       if (!success && getMergeInfo() != null) {
         SegmentInfo output = getMergeInfo().info;

@@ -371,7 +371,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
       return false;
     }
     index.mergeLimit.abortOversized();
-    if ((!index.isLoading() || disk.get().allowsIndexing()) && index.step(view)) {
+    if ((!index.isSweeping() || disk.get().allowsIndexing()) && index.step(view)) {
       poller.wake();
     }
     long now = System.nanoTime();
