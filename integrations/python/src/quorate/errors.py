@@ -11,7 +11,7 @@ class Outcome(StrEnum):
     NOT_APPLIED = "NOT_APPLIED"
     """The write was not applied and never will be."""
     APPLIED = "APPLIED"
-    """The write was applied, but did not meet its write concern."""
+    """The write was applied, but did not meet its write concern, or its result was dropped."""
     UNKNOWN = "UNKNOWN"
     """The write may have been applied, or may still be."""
 

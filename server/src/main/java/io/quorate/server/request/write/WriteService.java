@@ -97,10 +97,10 @@ public final class WriteService implements WriteApi {
     for (int i = 0; i < replies.size(); i++) {
       WriteRequest write = writes.get(i);
       // A retry returns the result of whichever write had its identity before.
-      if (write.getSessionId() != 0
-          || write.hasIdempotencyKey()
-          || WriteApi.returnsValues(write.getOperation())) {
-        replies.set(i, replies.get(i).thenApply(reply -> requireMemory(reply, call.caller())));
+      boolean isRecorded = write.getSessionId() != 0 || write.hasIdempotencyKey();
+      if (isRecorded || WriteApi.returnsValues(write.getOperation())) {
+        replies.set(
+            i, replies.get(i).thenApply(it -> requireMemory(it, isRecorded, call.caller())));
       }
     }
     return replies;
@@ -110,12 +110,13 @@ public final class WriteService implements WriteApi {
    * Drops a large result if too many are unsent. Its size is unknown until the write is applied, so
    * a client that does not read its replies could otherwise exhaust the heap with small requests.
    */
-  private static WriteReply requireMemory(WriteReply reply, Caller caller) {
+  private static WriteReply requireMemory(WriteReply reply, boolean isRecorded, Caller caller) {
     if (WriteApi.heapBytes(reply) > WriteApi.SMALL_RESULT_BYTES
         && RequestMemoryLimiter.ofThisProcess().isOverdrawn(caller.client())) {
-      throw WriteApi.resultDropped(
-          reply,
-          "was dropped, because too many replies are unread; send fewer such writes at once");
+      String reason = "was dropped, because too many replies are unread; ";
+      throw isRecorded
+          ? RequestException.timeout(Outcome.UNKNOWN, "the result " + reason + "retry to get it")
+          : WriteApi.resultDropped(reply, reason + "send fewer such writes at once");
     }
     return reply;
   }
