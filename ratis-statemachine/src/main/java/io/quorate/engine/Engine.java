@@ -510,7 +510,10 @@ public final class Engine implements AutoCloseable {
     return headers.stats();
   }
 
-  /** Deletes the trimmed changes that a flush leaves. Must not be called on the apply thread. */
+  /**
+   * Deletes the files of the change log that contain only trimmed changes, including those in level
+   * 0. Must not be called on the apply thread.
+   */
   public void dropTrimmedChanges() {
     store.moveOutOfLevel0(ColumnFamily.CHANGE, Keyspace.change(trimmedTo));
     store.dropFiles(ColumnFamily.CHANGE, Keyspace.change(trimmedTo));

@@ -11,7 +11,8 @@ package io.quorate.server.storage.disk;
 public record DiskUsage(long availableBytes, long capacityBytes, long minFreeBytes, boolean full) {
   /**
    * Returns the most that a compaction or an index merge may write: half of the space above the
-   * reserve, or half of what is left of the reserve if that is more. Freeing space takes space.
+   * reserve, or half of what is left of the reserve if that is more. A compaction may use the
+   * reserve, because it must write its output before it can delete its input.
    */
   public long spareBytes() {
     return Math.max(availableBytes - minFreeBytes, Math.min(availableBytes, minFreeBytes)) / 2;
