@@ -280,7 +280,7 @@ public final class NodeCertificates {
 
   /**
    * Returns the trust manager of connections to the gRPC ports of other nodes. Where nodes have
-   * separate peer certificates, those ports present a certificate that proves only its hosts.
+   * separate peer certificates, it verifies only the issuer and hosts of a server certificate.
    */
   public X509ExtendedTrustManager dialTrust() {
     return new ExplainingTrustManager(
