@@ -86,6 +86,36 @@ tests:
               runbook_url: docs/runbooks/nodes.md#node-is-not-ready
       - {eval_time: 11m, alertname: QuorateNodeNotReady}
 
+  - name: n1 has a slow disk; n2 cannot reach n3, which is down at first
+    interval: 1m
+    input_series:
+      - series: 'quorate_health_fault{cluster="c", node="n1", kind="disk"}'
+        values: '0 1 1 0x4'
+      - series: 'quorate_health_fault{cluster="c", node="n2", kind="peer_link"}'
+        values: '1x5 0'
+      - series: 'up{job="quorate", cluster="c", instance="n3:7402"}'
+        values: '0 0 0 1x3'
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: QuorateNodeStalled
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: c, node: n1}
+            exp_annotations:
+              summary: n1 is running but makes no progress
+              description: Run quorate status to see the reason.
+              runbook_url: docs/runbooks/nodes.md#node-is-not-ready
+      - {eval_time: 4m, alertname: QuorateNodeStalled}
+      - {eval_time: 2m, alertname: QuorateLinkDown}
+      - eval_time: 5m
+        alertname: QuorateLinkDown
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: c, node: n2}
+            exp_annotations:
+              summary: n2 cannot reach another member
+              description: Run quorate status to see the link.
+              runbook_url: docs/runbooks/nodes.md#faulty-link
+      - {eval_time: 6m, alertname: QuorateLinkDown}
+
   - name: n1 survives n2 and n3, and is not blamed; only a mirror of cluster d is scraped
     interval: 1m
     input_series:

@@ -32,6 +32,25 @@ groups:
           summary: "{{ $labels.node }} is running but not ready"
           description: "Run quorate status to see the reason."
           runbook_url: docs/runbooks/nodes.md#node-is-not-ready
+      - alert: QuorateNodeStalled
+        expr: max by (cluster, node) (quorate_health_fault{kind=~"stuck|blocked|disk|append|commit|apply"}) == 1
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} is running but makes no progress"
+          description: "Run quorate status to see the reason."
+          runbook_url: docs/runbooks/nodes.md#node-is-not-ready
+      - alert: QuorateLinkDown
+        # A member that is down has its own alert.
+        expr: |
+          max by (cluster, node) (quorate_health_fault{kind=~"peer_link|raft_link"}) == 1
+          unless on (cluster) up{job="quorate"} == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} cannot reach another member"
+          description: "Run quorate status to see the link."
+          runbook_url: docs/runbooks/nodes.md#faulty-link
       - alert: QuorateNoLeader
         # Every node reports quorate_build_info, even if it cannot open its data. Mirrors are excluded.
         expr: |

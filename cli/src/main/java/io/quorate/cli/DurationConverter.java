@@ -14,17 +14,24 @@ import picocli.CommandLine.TypeConversionException;
 public final class DurationConverter implements ITypeConverter<Duration> {
   private static final Pattern PATTERN = Pattern.compile("(\\d{1,12}(?:\\.\\d{1,9})?)(ms|s|m|h|d)");
 
+  /** Also accepts {@code 0s}. */
+  public static final class OrZero implements ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+      return parse(text)
+          .orElseThrow(
+              () ->
+                  new TypeConversionException(
+                      "'"
+                          + text
+                          + "' is not a valid duration; use a number and a unit, such as 500ms,"
+                          + " 5s, 1m, 2h or 1d"));
+    }
+  }
+
   @Override
   public Duration convert(String text) {
-    var duration =
-        parse(text)
-            .orElseThrow(
-                () ->
-                    new TypeConversionException(
-                        "'"
-                            + text
-                            + "' is not a valid duration; use a number and a unit, such as 500ms,"
-                            + " 5s, 1m, 2h or 1d"));
+    var duration = new OrZero().convert(text);
     if (duration.isZero()) {
       throw new TypeConversionException("'" + text + "' is too short; the minimum is 1ms");
     }

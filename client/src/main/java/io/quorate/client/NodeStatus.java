@@ -10,10 +10,10 @@ import java.util.OptionalLong;
 /**
  * Describes one node, as reported by the node itself and by the leader.
  *
- * <p>If the node is not {@link #reachable}, only its identity and the leader's measurements are
- * available: its role is {@link Role#NONE}, and the counters that it reports itself are 0. The
- * exception is {@link Storage#operations}, which is the last number that the leader knows.
- * Immutable.
+ * <p>If the node is not {@link #reachable}, its role is {@link Role#NONE} unless it is a witness.
+ * Its version, region, read weight, term, applied index and data size are the last ones that it
+ * reported, if any. The other counters that it reports itself are 0, except {@link
+ * Storage#operations}, which is the last number that the leader knows. Immutable.
  *
  * @param name the name of the node; a replacement node inherits the name of the member that it
  *     replaces
@@ -21,8 +21,8 @@ import java.util.OptionalLong;
  * @param addresses the addresses on which the node listens
  * @param region the node's region; empty if none is configured
  * @param readWeight the node's relative share of load-balanced reads; 0 for a warm or dedicated
- *     standby, and 1 if the node is unreachable
- * @param version the node's software version; empty if the node is unreachable
+ *     standby, and 1 if it is unknown
+ * @param version the node's software version; empty if it is unknown
  * @param role the node's current role
  * @param standby the kind of standby; empty for the leader, and for a node that cannot replace it
  *     now
@@ -139,9 +139,13 @@ public record NodeStatus(
     RUNNING,
     /** The node responds to status requests, but the leader cannot reach it. */
     ISOLATED,
+    /** A connection between the node and another running member does not work. */
+    DEGRADED,
+    /** The node has work, but does not write, commit or apply log entries. */
+    STALLED,
     /** The node is receiving a snapshot, which is a full copy of another node's data. */
     SYNCING,
-    /** The node's replication lag exceeds the configured threshold. */
+    /** The node's lag exceeds the configured threshold, or it cannot serve linearizable reads. */
     LAGGING,
     /** The node has been drained for maintenance, so it avoids becoming the leader. */
     DRAINING,

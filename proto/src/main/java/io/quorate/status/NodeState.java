@@ -15,6 +15,8 @@ public enum NodeState {
   UNCONFIRMED,
   RUNNING,
   ISOLATED,
+  DEGRADED,
+  STALLED,
   SYNCING,
   LAGGING,
   DRAINING,

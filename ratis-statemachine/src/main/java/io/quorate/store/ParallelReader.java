@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -45,10 +46,16 @@ final class ParallelReader implements AutoCloseable {
       return read.apply(keys);
     }
     var slices = new ArrayList<CompletableFuture<List<T>>>();
+    var tasks = new ArrayList<Runnable>();
     for (int from = 0; from < keys.size(); from += SLICE_KEYS) {
       List<Bytes> slice = keys.subList(from, Math.min(keys.size(), from + SLICE_KEYS));
-      slices.add(CompletableFuture.supplyAsync(() -> read.apply(slice), threads));
+      slices.add(
+          CompletableFuture.supplyAsync(
+              () -> read.apply(slice), task -> tasks.add(new FutureTask<>(task, null))));
     }
+    tasks.forEach(threads::execute);
+    // The caller takes part, because a watchdog considers a thread that only waits to be blocked.
+    tasks.reversed().forEach(Runnable::run);
     try {
       // Wait for all slices at once, so that this thread is woken only once.
       CompletableFuture.allOf(slices.toArray(CompletableFuture<?>[]::new)).join();

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs one node in the foreground. The exit status is 0 if a signal stopped the node, 1 if the node
- * could not start or halted after a fatal error, and 2 if the configuration is invalid.
+ * could not start, halted after a fatal error or was stuck, and 2 if the configuration is invalid.
  */
 public final class Main {
   static {

@@ -26,6 +26,7 @@ const BY_KIND = {
   pause: (from) => `${from} froze and stopped responding`,
   gc: (from) => `Garbage collection paused ${from}`,
   disk_stall: (from) => `The disk of ${from} stalled`,
+  no_progress: (from) => `${from} was running, but could not serve`,
 };
 
 const BY_TRIGGER = {

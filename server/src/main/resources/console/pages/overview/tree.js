@@ -3,9 +3,6 @@
 import { leaderTitle, roleOf } from "../../lib/cluster.js";
 import { formatDuration } from "../../lib/format.js";
 
-/** The last status that each member reported. An unreachable one has no region or role. */
-const lastReported = new Map();
-
 const DISCONNECTED = ["unreachable", "isolated", "disconnected", "diverged", "stopped"];
 
 /**
@@ -42,14 +39,12 @@ export function topologyRows(status, complete) {
 }
 
 function memberRow(status, node) {
-  if (node.reachable) lastReported.set(node.node_id, node);
-  const known = lastReported.get(node.node_id) ?? node;
   return {
     key: node.node_id,
     name: node.id,
-    role: known.role === "witness" ? "witness" : roleOf(status, node),
+    role: node.role === "witness" ? "witness" : roleOf(status, node),
     state: node.state,
-    region: known.region,
+    region: node.region,
     reachable: node.reachable,
     leads: node.id === status.leader,
     successor: node.id === status.successors[0],

@@ -44,7 +44,7 @@ class ArchitectureTest {
           List.of("metrics", "tracing", "peer"),
           List.of("ratis", "request"),
           List.of("cluster", "replication"),
-          List.of("shipping"),
+          List.of("health", "shipping"),
           List.of("backup"),
           List.of("grpc", "http", "etcd"),
           List.of("warmup"),
@@ -113,6 +113,7 @@ class ArchitectureTest {
     noClasses()
         .that()
         .resideOutsideOfPackages(
+            "io.quorate.net..",
             "io.quorate.server.grpc..",
             "io.quorate.server.rpc..",
             "io.quorate.server.peer..",

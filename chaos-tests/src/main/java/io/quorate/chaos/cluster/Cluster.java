@@ -486,6 +486,7 @@ public final class Cluster implements AutoCloseable {
       nodesAndMirrors().forEach(ClusterNode::shutDown);
     } else {
       network.heal();
+      network.names().restore();
       nodesAndMirrors().parallelStream().forEach(ClusterNode::shutDown);
     }
     cleanups.forEach(Runnable::run);

@@ -32,6 +32,7 @@ public final class ClusterBuilder {
   private boolean primaryReplica;
   private boolean certificates;
   private boolean tls;
+  private boolean hostNames;
   private @Nullable Network network;
   private String preset = "ci";
   private String heap = "256m";
@@ -76,6 +77,19 @@ public final class ClusterBuilder {
     // A node that is being killed cannot reach a successor.
     settings.putIfAbsent("election.transfer_timeout", "100ms");
     return this;
+  }
+
+  /**
+   * Makes the nodes of an in-process cluster without TLS address each other by the host names of
+   * its {@linkplain Network#names name server}. Clients still start with IP addresses.
+   */
+  public ClusterBuilder hostNames() {
+    hostNames = true;
+    return this;
+  }
+
+  private String advertisedHost(String node, NodePlacement.Location location) {
+    return hostNames ? Objects.requireNonNull(network).names().register(node) : location.host();
   }
 
   /** Sets the number of initial voters. The default is 3. */
@@ -224,7 +238,8 @@ public final class ClusterBuilder {
       var location = site.allocate(number);
       locations.add(location);
       if (number <= (primaryReplica ? 1 : nodes)) {
-        members.add("n%d=%s:%d".formatted(number, location.host(), location.basePort()));
+        var host = advertisedHost("n" + number, location);
+        members.add("n%d=%s:%d".formatted(number, host, location.basePort()));
       }
     }
     var security = new ClusterSecurity(new CertificateDirectory(directory.resolve("tls")), tls);
@@ -259,12 +274,15 @@ public final class ClusterBuilder {
   private List<ClusterNode> createMirrors(
       Path directory, List<ClusterNode> members, ClusterSecurity security) {
     var addresses = new HashMap<String, String>();
-    members.forEach(member -> addresses.put(member.name(), member.address()));
+    members.forEach(
+        member ->
+            addresses.put(
+                member.name(), hostNames ? member.advertisedAddress() : member.address()));
     var locations = new LinkedHashMap<String, NodePlacement.Location>();
     for (var mirror : mirrors.keySet()) {
       var location = site.allocate(addresses.size() + 1);
       locations.put(mirror, location);
-      addresses.put(mirror, location.host() + ":" + location.basePort());
+      addresses.put(mirror, advertisedHost(mirror, location) + ":" + location.basePort());
     }
     var created = new ArrayList<ClusterNode>();
     for (var mirror : locations.entrySet()) {
@@ -315,6 +333,7 @@ public final class ClusterBuilder {
     var files = new NodeDirectory(directory.resolve(node));
     var config =
         NodeConfigFile.baseSettings("quorate", node, files, location.host(), location.basePort());
+    config.put("advertise_host", advertisedHost(node, location));
     if (!members.isEmpty()) config.put("members", members);
     config.put("preset", preset);
     try {

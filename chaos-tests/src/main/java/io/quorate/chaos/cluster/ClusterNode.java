@@ -95,6 +95,11 @@ public final class ClusterNode {
     return location.host() + ":" + location.basePort();
   }
 
+  /** Returns the gRPC address that other nodes use; see {@link ClusterBuilder#hostNames}. */
+  public String advertisedAddress() {
+    return effectiveConfig().grpcAddress();
+  }
+
   /** Returns the HTTP address as {@code host:port}. */
   public String http() {
     return location.host() + ":" + (location.basePort() + 2);
@@ -193,6 +198,11 @@ public final class ClusterNode {
   /** Returns the running node of an in-process cluster. */
   public ServerNode server() {
     return inProcess().server();
+  }
+
+  /** Returns the faults of a node in this JVM, which end when it stops. */
+  public NodeFaults faults() {
+    return inProcess().faults();
   }
 
   /** Sets a configuration key, from the node's next start. */

@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +31,7 @@ final class InProcessNode implements RunningNode {
   private final NodeDirectory files;
   private final InProcessLog log;
   private final Network.Endpoint endpoint;
+  private final NodeFaults faults = new NodeFaults(this::server);
   private final Thread starter;
   private volatile @Nullable ServerNode node;
   private volatile OptionalInt exitCode = OptionalInt.empty();
@@ -57,9 +57,10 @@ final class InProcessNode implements RunningNode {
     this.files = files;
     this.log = new InProcessLog(files.log());
     this.endpoint = network.attach(config.nodeName(), raftAddress, log);
-    var intercepted =
-        config.withInterceptors(
-            Stream.concat(interceptors.stream(), endpoint.interceptors().stream()).toList());
+    var all = new ArrayList<Object>(interceptors);
+    all.addAll(endpoint.interceptors());
+    all.add(faults.interceptor());
+    var intercepted = config.withInterceptors(all);
     this.starter =
         Thread.ofPlatform()
             .daemon()
@@ -107,6 +108,10 @@ final class InProcessNode implements RunningNode {
         Cluster.TIMEOUT,
         () -> Optional.ofNullable(node),
         () -> String.valueOf(failure));
+  }
+
+  NodeFaults faults() {
+    return faults;
   }
 
   boolean isStarted() {
@@ -184,6 +189,7 @@ final class InProcessNode implements RunningNode {
 
   private void stop(int status) {
     stopping = true;
+    faults.end();
     starter.interrupt();
     await(starter);
     await(Thread.ofPlatform().daemon().name("stop").start(() -> log.execute(() -> close(status))));

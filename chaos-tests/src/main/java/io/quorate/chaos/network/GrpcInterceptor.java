@@ -5,6 +5,7 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -12,6 +13,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
+import java.util.Objects;
 
 /** Connects a node's gRPC port to the network, and names the node in the calls that it makes. */
 record GrpcInterceptor(Network.Endpoint endpoint) implements ClientInterceptor, ServerInterceptor {
@@ -32,11 +34,12 @@ record GrpcInterceptor(Network.Endpoint endpoint) implements ClientInterceptor, 
     var incoming =
         new IncomingCall(
             endpoint,
+            Objects.requireNonNull(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)),
             call::request,
             () ->
                 call.close(
                     Status.UNAVAILABLE.withDescription("a message was dropped"), new Metadata()));
-    incoming.setSender(headers.get(SENDER));
+    incoming.setSender(headers.get(SENDER), Connection.PEER);
     var outgoing =
         new SimpleForwardingServerCall<>(call) {
           @Override
@@ -46,12 +49,12 @@ record GrpcInterceptor(Network.Endpoint endpoint) implements ClientInterceptor, 
 
           @Override
           public void sendHeaders(Metadata responseHeaders) {
-            incoming.reply(() -> call.sendHeaders(responseHeaders));
+            incoming.sendHeaders(() -> call.sendHeaders(responseHeaders));
           }
 
           @Override
           public void sendMessage(R message) {
-            incoming.reply(() -> call.sendMessage(message));
+            incoming.sendMessage(message, () -> call.sendMessage(message));
           }
 
           @Override
@@ -63,12 +66,12 @@ record GrpcInterceptor(Network.Endpoint endpoint) implements ClientInterceptor, 
     return new ServerCall.Listener<>() {
       @Override
       public void onMessage(Q message) {
-        incoming.onMessage(() -> listener.onMessage(message));
+        incoming.onMessage(message, () -> listener.onMessage(message));
       }
 
       @Override
       public void onHalfClose() {
-        var _ = incoming.receive(listener::onHalfClose);
+        incoming.onHalfClose(listener::onHalfClose);
       }
 
       @Override

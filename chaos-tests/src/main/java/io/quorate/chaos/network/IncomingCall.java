@@ -1,6 +1,7 @@
 package io.quorate.chaos.network;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.MessageLite;
 import io.quorate.server.rpc.Dialer;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -8,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,7 +18,10 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 final class IncomingCall {
+  private static final IntSupplier NO_DATA = () -> 0;
+
   private final Network.Endpoint receiver;
+  private final Object socket;
   private final IntConsumer requestMessages;
   private final Runnable fail;
   private final EventQueue requests = new EventQueue();
@@ -25,6 +30,7 @@ final class IncomingCall {
   /** The name of the calling node, or null for a client. */
   private volatile @Nullable String sender;
 
+  private volatile Connection connection = Connection.PEER;
   private volatile boolean broken;
 
   @GuardedBy("this")
@@ -37,16 +43,20 @@ final class IncomingCall {
   /**
    * Creates the state of a call.
    *
+   * @param socket identifies the TCP connection, which other calls may share
    * @param requestMessages asks the transport for more messages
    * @param fail closes the call with an error
    */
-  IncomingCall(Network.Endpoint receiver, IntConsumer requestMessages, Runnable fail) {
+  IncomingCall(
+      Network.Endpoint receiver, Object socket, IntConsumer requestMessages, Runnable fail) {
+    this.socket = socket;
     this.receiver = receiver;
     this.requestMessages = requestMessages;
     this.fail = fail;
   }
 
-  void setSender(@Nullable String name) {
+  void setSender(@Nullable String name, Connection kind) {
+    connection = kind;
     sender = name;
   }
 
@@ -55,8 +65,8 @@ final class IncomingCall {
     return broken;
   }
 
-  void onMessage(Runnable deliver) {
-    if (!receive(deliver)) {
+  void onMessage(Object message, Runnable deliver) {
+    if (!receive(() -> sizeBytes(message), deliver)) {
       // The transport would discard unread messages when the sender cancels the call.
       synchronized (this) {
         readAhead++;
@@ -65,12 +75,17 @@ final class IncomingCall {
     }
   }
 
+  void onHalfClose(Runnable deliver) {
+    var _ = receive(NO_DATA, deliver);
+  }
+
   /** Passes on a message or the end of the requests. Returns whether it was delivered at once. */
-  boolean receive(Runnable deliver) {
+  private boolean receive(IntSupplier sizeBytes, Runnable deliver) {
     var from = sender;
     if (from != null && receiver.isDisconnected(from)) broken = true;
     return requests.send(
         from == null ? null : receiver.linkFrom(from),
+        sizeBytes,
         () -> {
           if (!receiver.isDisconnected()) receiver.context.execute(deliver);
         });
@@ -90,8 +105,26 @@ final class IncomingCall {
     if (missing > 0) requestMessages.accept(missing);
   }
 
-  void reply(Runnable send) {
+  void sendHeaders(Runnable send) {
+    reply(NO_DATA, send);
+  }
+
+  void sendMessage(Object message, Runnable send) {
+    reply(() -> sizeBytes(message), send);
+  }
+
+  private static int sizeBytes(Object message) {
+    return switch (message) {
+      case MessageLite proto -> proto.getSerializedSize();
+      case org.apache.ratis.thirdparty.com.google.protobuf.MessageLite proto ->
+          proto.getSerializedSize();
+      default -> Integer.MAX_VALUE; // A chunk of a snapshot.
+    };
+  }
+
+  private void reply(IntSupplier sizeBytes, Runnable send) {
     sendReply(
+        sizeBytes,
         () -> {
           // A held reply can outlive its connection, and gRPC would never release its buffer.
           if (!receiver.isDisconnected()) write(send, false);
@@ -99,12 +132,17 @@ final class IncomingCall {
   }
 
   void close(Runnable send) {
-    sendReply(() -> write(send, true));
+    sendReply(NO_DATA, () -> write(send, true));
   }
 
-  private void sendReply(Runnable write) {
+  private void sendReply(IntSupplier sizeBytes, Runnable write) {
     var to = sender;
-    var _ = replies.send(to == null ? null : receiver.linkTo(to), write);
+    var _ = replies.send(to == null ? null : receiver.linkTo(to), sizeBytes, write);
+  }
+
+  private boolean isBlocked() {
+    var from = sender;
+    return from != null && receiver.linkFrom(from).blocks(connection);
   }
 
   private synchronized void write(Runnable send, boolean isLast) {
@@ -134,13 +172,16 @@ final class IncomingCall {
     @GuardedBy("this")
     private boolean draining;
 
-    boolean send(@Nullable Link link, Runnable event) {
+    boolean send(@Nullable Link link, IntSupplier sizeBytes, Runnable event) {
       if (broken || receiver.isDisconnected()) return false;
       synchronized (this) {
         var state =
             link == null
                 ? Link.State.OPEN
-                : link.admit(this::startDraining, IncomingCall.this::abort);
+                : link.admit(
+                    isBlocked() || link.stalls(socket, sizeBytes),
+                    this::startDraining,
+                    IncomingCall.this::abort);
         if (state == Link.State.DROPPING) {
           broken = true;
           CompletableFuture.delayedExecutor(Dialer.USER_TIMEOUT_MS, TimeUnit.MILLISECONDS)

@@ -13,6 +13,12 @@ public final class Network {
   private final Map<Direction, Link> links = new ConcurrentHashMap<>();
   private final Map<String, Endpoint> endpoints = new ConcurrentHashMap<>();
   private final Map<String, String> namesById = new ConcurrentHashMap<>();
+  private final NameServer names = new NameServer();
+
+  /** Returns the name server, which matters if the nodes have host names. */
+  public NameServer names() {
+    return names;
+  }
 
   /** Returns the link between two nodes, which are given by name. */
   public Link link(String from, String to) {

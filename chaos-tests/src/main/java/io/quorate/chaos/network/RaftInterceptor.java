@@ -1,12 +1,14 @@
 package io.quorate.chaos.network;
 
 import io.quorate.server.ratis.workaround.RaftRecipientInterceptor;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import org.apache.ratis.thirdparty.io.grpc.Grpc;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
@@ -24,6 +26,7 @@ record RaftInterceptor(Network.Endpoint endpoint) implements ServerInterceptor {
     var incoming =
         new IncomingCall(
             endpoint,
+            Objects.requireNonNull(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)),
             call::request,
             () ->
                 call.close(
@@ -37,12 +40,12 @@ record RaftInterceptor(Network.Endpoint endpoint) implements ServerInterceptor {
 
           @Override
           public void sendHeaders(Metadata responseHeaders) {
-            incoming.reply(() -> call.sendHeaders(responseHeaders));
+            incoming.sendHeaders(() -> call.sendHeaders(responseHeaders));
           }
 
           @Override
           public void sendMessage(R message) {
-            incoming.reply(() -> call.sendMessage(message));
+            incoming.sendMessage(message, () -> call.sendMessage(message));
           }
 
           @Override
@@ -55,12 +58,12 @@ record RaftInterceptor(Network.Endpoint endpoint) implements ServerInterceptor {
       @Override
       public void onMessage(Q message) {
         record(call.getMethodDescriptor(), message, incoming);
-        incoming.onMessage(() -> listener.onMessage(message));
+        incoming.onMessage(message, () -> listener.onMessage(message));
       }
 
       @Override
       public void onHalfClose() {
-        var _ = incoming.receive(listener::onHalfClose);
+        incoming.onHalfClose(listener::onHalfClose);
       }
 
       @Override
@@ -85,7 +88,9 @@ record RaftInterceptor(Network.Endpoint endpoint) implements ServerInterceptor {
     // A node that has lost its log changes its ID while it runs.
     endpoint.addId(header.getReplyId().toStringUtf8());
     var sender = endpoint.nameOf(header.getRequestorId().toStringUtf8());
-    call.setSender(sender);
+    var isHeartbeat =
+        request instanceof AppendEntriesRequestProto append && append.getEntriesCount() == 0;
+    call.setSender(sender, isHeartbeat ? Connection.HEARTBEATS : Connection.ENTRIES);
     if (sender != null) {
       var address = endpoint.raftAddress;
       endpoint.linkFrom(sender).remember(kind(request), () -> send(address, method, request));

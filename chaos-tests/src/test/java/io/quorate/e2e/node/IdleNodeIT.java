@@ -100,6 +100,7 @@ class IdleNodeIT {
     return Thread.getAllStackTraces().keySet().stream()
         .filter(thread -> handler.join().equals(thread.getUncaughtExceptionHandler()))
         .map(Thread::getName)
+        .filter(name -> !name.equals("quorate-watchdog"))
         .filter(name -> FEATURE_THREADS.stream().anyMatch(name::startsWith))
         .collect(toSet());
   }

@@ -106,7 +106,7 @@ class DelayedAppendsIT {
     // The first request shows that the logs match, but contains only part of the backlog.
     var rest = link.hold();
     first.complete(null);
-    await().until(() -> member.httpGet("/readyz").contains("the entries that it missed"));
+    await().until(() -> member.httpGet("/readyz").contains("not applied the committed entries"));
     rest.complete(null);
     await().until(() -> member.httpGet("/readyz").startsWith("200"));
   }

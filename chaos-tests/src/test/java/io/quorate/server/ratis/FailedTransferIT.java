@@ -26,11 +26,7 @@ class FailedTransferIT {
     var heldLock = transfer.handle((_, _) -> Thread.holdsLock(division));
 
     winner.awaitCaughtUpWith(leader);
-    assertTrue(
-        winner
-            .group()
-            .electionControl()
-            .start(leader.group().self(), leader.group().currentTerm()));
+    assertTrue(winner.group().electionControl().start(leader.group().currentTerm()));
     await().until(heldLock::isDone);
     assertFalse(heldLock.join());
     assertTrue(transfer.isCompletedExceptionally());

@@ -3,12 +3,12 @@ package io.quorate.server.ratis;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.Clusters;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.cluster.ReplicatedSettings;
-import io.quorate.command.TermIndex;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.server.impl.RoleAssignment;
 import org.apache.ratis.thirdparty.io.netty.util.internal.ThreadExecutorMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -48,11 +49,7 @@ class ThreadHandoffsIT {
     cluster.nodes().forEach(ClusterNode::start);
     leader = RaftMember.of(cluster.node(1));
     follower = RaftMember.of(cluster.node(2));
-    var server = leader.division().getRaftServer();
-    String id = leader.group().self();
-    var groupId = RaftServerHost.id(leader.group().origin());
-    server.startLeaderElection(
-        RatisElectionControl.request(groupId, id, id, 0, new TermIndex(0, 0)));
+    assertTrue(RoleAssignment.campaign(leader.division(), 0));
     cluster.nodes().forEach(ClusterNode::awaitReady);
     // Wait for the last entries that a new cluster writes, so that they cannot hide a missed event.
     await().until(this::hasAppliedInitialEntries);

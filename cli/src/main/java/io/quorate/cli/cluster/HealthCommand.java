@@ -28,8 +28,7 @@ import picocli.CommandLine.Command;
     name = "health",
     description = {
       "Checks whether a node is ready. Exits with 0 if so, and with 3 otherwise.",
-      "A node is ready if it serves reads, is in contact with a leader, and has caught up since it"
-          + " started, as for /readyz. The command does not retry, and needs no credentials unless"
+      "A node is ready if a linearizable read on it would succeed soon, as for /readyz. The command does not retry, and needs no credentials unless"
           + " the node has tls.client_cert_auth. Unlike other commands, it checks every address in"
           + " --endpoints (default: 127.0.0.1:7400). To check the whole cluster, use `quorate"
           + " status --check`."

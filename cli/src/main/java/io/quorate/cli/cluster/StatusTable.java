@@ -138,17 +138,21 @@ public final class StatusTable {
 
   private static List<Object> cells(String label, NodeStatus node, ClusterStatus status) {
     var reachable = node.reachable();
+    // An unreachable node has the figures that it last reported, if there are any.
+    var known = reachable || node.version().isPresent();
     return List.of(
         label,
-        reachable ? NodeFormatter.role(status, node) : "-",
+        reachable || node.role() == NodeStatus.Role.WITNESS
+            ? NodeFormatter.role(status, node)
+            : "-",
         reachable ? node.state() : NodeStatus.State.UNREACHABLE,
         node.address(),
         node.region().orElse("-"),
-        reachable ? TermFormat.formatCell(node.raft().term()) : "-",
-        reachable ? node.raft().appliedIndex() : "-",
+        known ? TermFormat.formatCell(node.raft().term()) : "-",
+        known ? node.raft().appliedIndex() : "-",
         reachable && !status.isLeader(node.name()) ? lag(node.progress().lag()) : "-",
         "-",
-        reachable ? size(node.storage().bytes()) : "-",
+        known ? size(node.storage().bytes()) : "-",
         node.version().orElse("-"));
   }
 

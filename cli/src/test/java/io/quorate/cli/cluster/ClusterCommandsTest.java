@@ -54,7 +54,7 @@ class ClusterCommandsTest {
     runOk("status", "--check");
     cluster.admin().disconnect("n2");
     var out = runOk("status").out();
-    assertTrue(out.matches("(?s).*n2  - +unreachable +\\S+ +- +- +- +- .*"), out);
+    assertTrue(out.matches("(?s).*n2  - +unreachable +\\S+ +3 +0 +- +1.5 MiB .*"), out);
     assertEquals(ExitCode.UNHEALTHY, cluster.run("status", "--check").code());
   }
 

@@ -113,6 +113,7 @@ public final class MetricTable {
       metrics.replication().configurationMismatches(stub(Consensus.class), List::of);
       metrics.replication().heartbeats(() -> 0);
       metrics.proposals(() -> 0, () -> true);
+      metrics.faults(_ -> false);
       metrics.largeReads(() -> 0);
       metrics.cursors(() -> 0);
       metrics.recall(() -> Map.of("books", RecallEstimate.getDefaultInstance()));

@@ -3,6 +3,7 @@ package io.quorate.server.http;
 import static java.util.stream.Collectors.joining;
 
 import io.quorate.server.config.NetworkSettings;
+import io.quorate.server.health.NodeHealth;
 import io.quorate.server.http.route.ApiJson;
 import io.quorate.server.http.route.Route;
 import io.quorate.server.security.Authorizer;

@@ -122,7 +122,7 @@ final class HeldLock implements Leadership {
   public boolean isHeld() {
     // After a pause, this check can run before the renewer's own timer.
     if (renewer.lease().remaining().isZero()) {
-      lose(Reason.EXPIRED, "its lease was not renewed in time and may have expired");
+      lose(Reason.EXPIRED, "its lease was not renewed in time");
     }
     return !ended.isDone();
   }

@@ -3,8 +3,10 @@ package io.quorate.client.internal;
 import io.quorate.client.QuorateException;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.HealthFault;
 import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.NodeStatus;
+import io.quorate.status.FaultKind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -15,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -179,14 +182,21 @@ record StatusCollector(UnaryRpcClient unary, Duration timeout) {
    * with the lag that the leader has measured.
    */
   private static NodeStatus cutOff(NodeStatus own, NodeStatus listed) {
+    var links =
+        own.getFaultsList().stream()
+            .filter(fault -> FaultKind.of(fault).isLink())
+            .map(HealthFault::getReason)
+            .filter(reason -> !own.getReason().contains(reason));
+    var reasons = Stream.concat(Stream.of(own.getReason()).filter(it -> !it.isEmpty()), links);
+    var works = List.of("running", "lagging").contains(own.getState());
     return own.toBuilder()
         .clearLagEntries()
         .clearLagOperations()
         .clearLagBytes()
-        .mergeFrom(listed)
+        .mergeFrom(listed.toBuilder().clearTerm().clearAppliedIndex().clearDataBytes().build())
         .setRole(own.getRole())
-        .setState(own.getState().equals("running") ? "isolated" : own.getState())
-        .setReason(own.getReason())
+        .setState(works ? "isolated" : own.getState())
+        .setReason(reasons.collect(Collectors.joining("; ")))
         .build();
   }
 

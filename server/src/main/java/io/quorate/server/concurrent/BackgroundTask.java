@@ -146,6 +146,9 @@ public final class BackgroundTask implements AutoCloseable {
   private void run(Deadline fired) {
     running.lock();
     try {
+      if (ticker != null) {
+        ticker.tasks.begin();
+      }
       if (begin(fired)) {
         runWork();
         scheduleNextPeriod();
@@ -154,6 +157,9 @@ public final class BackgroundTask implements AutoCloseable {
       // The executor would only store the error in the timer's future.
       FatalErrorHandler.current().uncaughtException(Thread.currentThread(), e);
     } finally {
+      if (ticker != null) {
+        ticker.tasks.end();
+      }
       running.unlock();
     }
   }

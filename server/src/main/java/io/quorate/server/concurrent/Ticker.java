@@ -16,6 +16,7 @@ public final class Ticker implements AutoCloseable {
   private final ScheduledExecutorService executor = BackgroundTask.newExecutor("quorate-ticker");
   private final LongSupplier clock;
   private final long originNanos;
+  final ThreadProgress.Steps tasks = new ThreadProgress.Steps();
 
   public Ticker() {
     this(Deadline.SYSTEM_CLOCK);
@@ -33,6 +34,10 @@ public final class Ticker implements AutoCloseable {
   /** Returns the clock for the deadlines of this ticker's tasks. */
   public LongSupplier clock() {
     return clock;
+  }
+
+  public ThreadProgress progress() {
+    return tasks;
   }
 
   /** Creates a task that runs on this thread. Nothing is scheduled yet. */

@@ -66,5 +66,14 @@ public final class MonitoringSettings {
           "The fraction of the reads and writes without a trace context that this node traces. A"
               + " request with a trace context is traced if its sender has sampled it.");
 
+  public static final Setting<Duration> STUCK_TIMEOUT =
+      GROUP.constant(
+          "health.stuck_timeout",
+          SettingTypes.duration(Duration.ofSeconds(1), Duration.ofDays(1)),
+          Duration.ofSeconds(10),
+          "How long an essential thread may be blocked, as in a deadlock, before the node is"
+              + " considered stuck. A stuck node logs a thread dump and fails /livez, and a server"
+              + " process exits with status 1.");
+
   private MonitoringSettings() {}
 }

@@ -93,8 +93,9 @@ public final class NodeConfig {
 
   /**
    * Returns a copy with interceptors, through which a test injects faults into an otherwise
-   * unchanged node. No setting can add one. The node recognizes {@code KvApi.Interceptor}, gRPC's
-   * client and server interceptors, and the server interceptors of Ratis' copy of gRPC.
+   * unchanged node. No setting can add one. The node recognizes {@code KvApi.Interceptor}, {@code
+   * DiskProbe.Interceptor}, gRPC's client and server interceptors, and the server interceptors of
+   * Ratis' copy of gRPC.
    */
   public NodeConfig withInterceptors(List<?> added) {
     return new NodeConfig(settings, sources, added, beforePromotion);

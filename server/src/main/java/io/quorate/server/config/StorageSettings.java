@@ -141,7 +141,8 @@ public final class StorageSettings {
           ofSeconds(1),
           ofSeconds(5),
           "How long a small write may take before the disk is considered stalled. A node with a"
-              + " stalled disk gives up leadership and cannot be elected until the disk recovers.");
+              + " stalled disk is not ready, and is replaced as the leader if a majority has"
+              + " working disks.");
 
   private StorageSettings() {}
 }

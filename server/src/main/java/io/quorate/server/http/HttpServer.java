@@ -11,6 +11,7 @@ import io.quorate.server.api.KvApi;
 import io.quorate.server.api.LockApi;
 import io.quorate.server.api.ReloadResult;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.health.NodeHealth;
 import io.quorate.server.http.compat.KvRoutes;
 import io.quorate.server.http.compat.ReplicationRoutes;
 import io.quorate.server.http.route.AdminCalls;
@@ -88,8 +89,8 @@ public final class HttpServer implements AutoCloseable {
                 ProbeReply.Live::of),
             probe(
                 "/readyz",
-                "readiness probe: returns 200 if this node serves reads, is in contact with a"
-                    + " leader, and has caught up since it started",
+                "readiness probe: returns 200 if a linearizable read on this node would succeed"
+                    + " soon",
                 ProbeReply.Ready.class,
                 health::notReadyReason,
                 ProbeReply.Ready::of),

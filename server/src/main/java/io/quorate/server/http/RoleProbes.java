@@ -2,8 +2,11 @@ package io.quorate.server.http;
 
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import com.google.common.base.Suppliers;
+import io.quorate.proto.v1.HealthFault;
 import io.quorate.proto.v1.NodeStatus;
+import io.quorate.server.health.NodeHealth;
 import io.quorate.server.http.route.JsonFields;
+import io.quorate.status.FaultKind;
 import io.quorate.status.NodeRole;
 import io.quorate.status.NodeState;
 import java.time.Duration;
@@ -23,7 +26,7 @@ record RoleProbes(NodeHealth health, Supplier<NodeStatus> status) {
           @Nullable Long maxLagMs) {}
 
   Optional<String> notLeaderReason() {
-    return health.notReadyReason().or(() -> leaderProblem(status.get()));
+    return health.notServingReason().or(() -> leaderProblem(status.get()));
   }
 
   Optional<String> notReplicaReason(ReplicaQuery query) {
@@ -31,7 +34,7 @@ record RoleProbes(NodeHealth health, Supplier<NodeStatus> status) {
     if (maxLagMs != null) {
       var _ = JsonFields.inRange("max_lag_ms", maxLagMs, 0, Long.MAX_VALUE);
     }
-    return health.notReadyReason().or(() -> replicaProblem(status.get(), maxLagMs));
+    return health.notServingReason().or(() -> replicaProblem(status.get(), maxLagMs));
   }
 
   private static Optional<String> leaderProblem(NodeStatus self) {
@@ -42,6 +45,12 @@ record RoleProbes(NodeHealth health, Supplier<NodeStatus> status) {
     String blocked = self.getReplication().getBlockedReason();
     if (!blocked.isEmpty()) {
       return Optional.of(blocked);
+    }
+    for (HealthFault fault : self.getFaultsList()) {
+      // A long entry delays writes, but closing their connections would only lose their outcomes.
+      if (FaultKind.of(fault).stopsWrites() && FaultKind.of(fault) != FaultKind.APPLY) {
+        return Optional.of(fault.getReason());
+      }
     }
     return self.getLeaderReady()
         ? Optional.empty()

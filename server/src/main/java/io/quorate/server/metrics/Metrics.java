@@ -19,6 +19,8 @@ import io.quorate.server.raft.ElectionTimeout;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.server.storage.state.StateAccess;
+import io.quorate.status.FaultKind;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,6 +29,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
@@ -161,6 +164,17 @@ public final class Metrics implements AutoCloseable {
         failures);
   }
 
+  public void faults(Predicate<FaultKind> isPresent) {
+    for (FaultKind kind : EnumSet.complementOf(EnumSet.of(FaultKind.UNKNOWN))) {
+      meters.flag(
+          "quorate.health.fault",
+          "1 while this node has a fault of the given `kind`",
+          () -> isPresent.test(kind),
+          "kind",
+          kind.label());
+    }
+  }
+
   public void failureTolerance(IntSupplier tolerance) {
     meters.gauge(
         "quorate.failure.tolerance",
@@ -241,7 +255,7 @@ public final class Metrics implements AutoCloseable {
    * @param writable whether this node is the leader and accepts all kinds of writes
    */
   public void proposals(IntSupplier queued, BooleanSupplier writable) {
-    meters.flag("quorate.writable", "1 if this node accepts writes", writable);
+    meters.flag("quorate.writable", "1 if this node accepts writes and commits them", writable);
     meters.gauge(
         "quorate.proposal.queue.operations",
         "Writes waiting in the proposal queue",

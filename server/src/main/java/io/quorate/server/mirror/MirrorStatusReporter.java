@@ -15,7 +15,7 @@ import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.NodeSettings;
 import io.quorate.server.config.ReplicationSettings;
 import io.quorate.server.config.RequestSettings;
-import io.quorate.server.http.NodeHealth;
+import io.quorate.server.health.NodeHealth;
 import io.quorate.server.node.Version;
 import io.quorate.server.request.read.ConfirmedReadIndex;
 import io.quorate.server.shipping.MirrorTracker;

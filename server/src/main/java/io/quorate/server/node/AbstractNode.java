@@ -52,6 +52,7 @@ public abstract class AbstractNode implements ServerNode, PolicyConfirmation.Api
   private final ConfigMonitor configMonitor;
   private final CompletableFuture<String> fatalError = new CompletableFuture<>();
   private volatile boolean stopping;
+  private volatile Runnable exit = () -> {};
 
   @GuardedBy("this")
   private boolean stopped;
@@ -163,7 +164,13 @@ public abstract class AbstractNode implements ServerNode, PolicyConfirmation.Api
   @Override
   public final void ownProcess(Runnable onFatalError) {
     Thread.setDefaultUncaughtExceptionHandler(fatalErrors);
+    exit = onFatalError;
     var _ = fatalError.thenRun(onFatalError);
+  }
+
+  /** Ends the process if this node {@linkplain #ownProcess owns} it. Takes no lock. */
+  protected final void exitProcess() {
+    exit.run();
   }
 
   /**

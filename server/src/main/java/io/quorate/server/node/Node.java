@@ -291,6 +291,7 @@ public final class Node extends AbstractNode {
             new LongAdder(),
             new SnapshotFetcher.Totals(),
             this::isWarmingUp,
+            this::exitProcess,
             this::retire);
     GroupLifecycle lifecycle = new GroupLifecycle(context, groups, servers, nodes);
     // Close the watcher that follows promotions only after the Raft groups are closed, because its

@@ -21,7 +21,7 @@ import io.quorate.server.grpc.SnapshotService;
 import io.quorate.server.grpc.WatchService;
 import io.quorate.server.http.HttpConfig;
 import io.quorate.server.http.HttpServer;
-import io.quorate.server.http.NodeHealth;
+import io.quorate.server.health.NodeHealth;
 import io.quorate.server.node.group.Group;
 import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.request.lock.LockService;

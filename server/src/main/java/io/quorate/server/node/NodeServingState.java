@@ -7,7 +7,8 @@ import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.cluster.bootstrap.Bootstrap;
 import io.quorate.server.cluster.election.LeadershipHooks.Observation;
 import io.quorate.server.config.ReplicationRole;
-import io.quorate.server.http.NodeHealth;
+import io.quorate.server.health.MemberHealth;
+import io.quorate.server.health.NodeHealth;
 import io.quorate.server.node.group.Group;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
@@ -20,6 +21,7 @@ import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -151,13 +153,22 @@ final class NodeServingState implements NodeHealth {
    */
   @Override
   public Optional<String> notLiveReason() {
-    return node.fatalError().or(() -> member().flatMap(Group::notLiveReason));
+    return node.fatalError().or(() -> member().flatMap(group -> group.health().notLiveReason()));
   }
 
   @Override
   public Optional<String> notReadyReason() {
+    return problem(MemberHealth::notReadyReason);
+  }
+
+  @Override
+  public Optional<String> notServingReason() {
+    return problem(MemberHealth::notServingReason);
+  }
+
+  private Optional<String> problem(Function<MemberHealth, Optional<String>> check) {
     return member()
-        .map(group -> group.notReadyReason().map(this::withDialFailures))
+        .map(group -> check.apply(group.health()).map(this::withDialFailures))
         .orElseGet(() -> Optional.of(waitingFor()));
   }
 
@@ -264,7 +275,7 @@ final class NodeServingState implements NodeHealth {
    */
   Optional<BackupScheduler.NodeState> backupTurn() {
     return member()
-        .filter(group -> group.notReadyReason().isEmpty() && !group.isWitness())
+        .filter(group -> group.health().notServingReason().isEmpty() && !group.isWitness())
         .map(
             group -> {
               NodeStatus status = group.status();

@@ -44,7 +44,8 @@ public interface ServerNode extends AutoCloseable {
 
   /**
    * Makes this node the handler of uncaught exceptions on all threads of the JVM, and runs the
-   * callback on a fatal error. Intended for a standalone server, not for an embedded node.
+   * callback on a fatal error or if the node is stuck. Intended for a standalone server, not for an
+   * embedded node.
    */
   void ownProcess(Runnable onFatalError);
 

@@ -14,12 +14,11 @@ public interface ElectionControl {
   boolean canBecomeLeader();
 
   /**
-   * Starts an election immediately, without a pre-vote, because {@code leader} has failed. Persists
-   * the new term first.
+   * Starts an election immediately, without a pre-vote. Persists the new term first.
    *
-   * @return false if this node does not follow {@code leader} in {@code term}, or no longer does
+   * @return false if this node is not a follower in {@code term}, or no longer is
    */
-  boolean start(String leader, long term);
+  boolean start(long term);
 
   /**
    * Reports that a peer is reachable again, so that any reconnection backoff for it can be reset.

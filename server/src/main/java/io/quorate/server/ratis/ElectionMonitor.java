@@ -1,5 +1,6 @@
 package io.quorate.server.ratis;
 
+import io.quorate.server.api.Deadline;
 import io.quorate.server.concurrent.PauseMonitor;
 import io.quorate.server.concurrent.PauseMonitor.ProcessPause;
 import io.quorate.server.concurrent.TimeInterval;
@@ -54,6 +55,8 @@ public final class ElectionMonitor {
 
   /** Whether this node should let other nodes start an election first. */
   private volatile boolean defersToOthers;
+
+  private volatile Deadline campaignAfter = Deadline.after(Duration.ZERO);
 
   /** Accessed only by the polling thread. */
   private boolean wasExtended;
@@ -214,13 +217,32 @@ public final class ElectionMonitor {
   ElectionTimeout ratisTimeout() {
     ElectionTimeout now = timeout();
     Duration period = grace.period();
-    RaftServer.Division current = period.isZero() ? null : division.current();
-    if (current != null && current.getInfo().isLeader()) {
+    if (!period.isZero() && leads()) {
       return new ElectionTimeout(now.min(), period, now.reason());
     }
-    return defersToOthers
-        ? new ElectionTimeout(now.min().multipliedBy(2), now.max().multipliedBy(2), now.reason())
-        : now;
+    int factor = defersToOthers ? 2 : 1;
+    Duration delay = isCampaignDeferred() && !leads() ? campaignAfter.remaining() : Duration.ZERO;
+    return new ElectionTimeout(
+        now.min().multipliedBy(factor).plus(delay),
+        now.max().multipliedBy(factor).plus(delay),
+        now.reason());
+  }
+
+  private boolean leads() {
+    RaftServer.Division current = division.current();
+    return current != null && current.getInfo().isLeader();
+  }
+
+  /**
+   * Adds the given time, counted from now, to the election timeouts that start during it, so that
+   * other nodes campaign first. This node still votes. Replaces any earlier delay.
+   */
+  public void deferCampaign(Duration delay) {
+    campaignAfter = Deadline.after(delay);
+  }
+
+  boolean isCampaignDeferred() {
+    return !campaignAfter.isPast();
   }
 
   /**

@@ -32,6 +32,8 @@ final class FollowerAppendMonitor implements ServerInterceptor {
    */
   static final Duration MISMATCH_GRACE = Duration.ofSeconds(1);
 
+  static final String MISMATCH = "the log of this node does not match the leader's yet";
+
   private static final Logger LOG = LoggerFactory.getLogger(FollowerAppendMonitor.class);
 
   private final LongSupplier nanoTime;
@@ -39,13 +41,6 @@ final class FollowerAppendMonitor implements ServerInterceptor {
 
   @GuardedBy("this")
   private boolean everMatched;
-
-  /** Whether this node's log has reached {@link #firstCommitIndex}. */
-  private volatile boolean caughtUp;
-
-  /** The lowest commit index that a leader has reported since this node started. */
-  @GuardedBy("this")
-  private long firstCommitIndex = Long.MAX_VALUE;
 
   @GuardedBy("this")
   private @Nullable Long mismatchSinceNanos;
@@ -76,15 +71,10 @@ final class FollowerAppendMonitor implements ServerInterceptor {
   synchronized void reset(boolean leader) {
     if (leader) {
       syncs.onLeadership();
-      caughtUp = true;
     }
     everMatched = leader;
     mismatchSinceNanos = null;
     failure = null;
-  }
-
-  boolean hasCaughtUp() {
-    return caughtUp;
   }
 
   /** Returns why this node cannot append the leader's entries, or empty if it can. */
@@ -95,9 +85,7 @@ final class FollowerAppendMonitor implements ServerInterceptor {
     boolean mismatchPersists =
         mismatchSinceNanos != null
             && nanoTime.getAsLong() - mismatchSinceNanos > MISMATCH_GRACE.toNanos();
-    return everMatched && !mismatchPersists
-        ? Optional.empty()
-        : Optional.of("the log of this node does not match the leader's yet");
+    return everMatched && !mismatchPersists ? Optional.empty() : Optional.of(MISMATCH);
   }
 
   /**
@@ -143,10 +131,6 @@ final class FollowerAppendMonitor implements ServerInterceptor {
   private synchronized void onReply(Request request, AppendResult result) {
     if (result == AppendResult.SUCCESS) {
       everMatched = true;
-      firstCommitIndex = Math.min(firstCommitIndex, request.commitIndex());
-      if (request.index() >= firstCommitIndex) {
-        caughtUp = true;
-      }
       mismatchSinceNanos = null;
       if (request.hasEntries() || request.index() >= failedIndex) {
         failure = null;

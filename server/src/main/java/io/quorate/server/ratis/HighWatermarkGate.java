@@ -113,6 +113,7 @@ final class HighWatermarkGate implements AutoCloseable {
 
   private volatile Epoch epoch = new Epoch(1, false, false, false, List.of());
   private volatile long lastAppliedIndex = -1;
+  private volatile @Nullable Thread lastApplier;
 
   /**
    * Creates a gate that stays closed until {@link #opened} is called.
@@ -246,6 +247,11 @@ final class HighWatermarkGate implements AutoCloseable {
     return lastAppliedIndex;
   }
 
+  /** Returns the thread that has applied that entry or is applying it, or null if there is none. */
+  @Nullable Thread lastApplier() {
+    return lastApplier;
+  }
+
   /**
    * Applies a committed log entry immediately if it has reached the write quorum, and otherwise
    * queues it until it has. Called by Ratis' state machine updater thread.
@@ -277,6 +283,7 @@ final class HighWatermarkGate implements AutoCloseable {
   }
 
   private void apply(QueuedEntry entry) {
+    lastApplier = Thread.currentThread();
     lastAppliedIndex = entry.index;
     try {
       onRelease.run();

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param eligible whether the current epoch allows this node to be the leader
  * @param failed whether writing the log or applying an entry has failed
  * @param isolated whether this node has lost contact with a majority in this term
- * @param fenceReason why the disk does not accept writes, or null if it does
+ * @param fenceReason why this node must not lead, or null if it may
  * @param readyTerm the last term in which Ratis notified this node that it was ready to lead
  * @param confirmed false while a restarted primary waits for replicas to confirm its role
  * @param unconfirmedReason the replicas that it waits for, as a message, or null if none are known
@@ -59,7 +59,7 @@ record LeaderConditions(
       return "this node has just become the primary and is waiting for enough members to follow it";
     }
     if (fenceReason != null) {
-      return "this leader's disk does not accept writes: " + fenceReason;
+      return "this node cannot lead: " + fenceReason;
     }
     if (unconfirmedReason != null) {
       return unconfirmedReason;

@@ -1,5 +1,6 @@
 package io.quorate.server.ratis;
 
+import io.quorate.server.concurrent.ThreadProgress;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
@@ -47,6 +48,7 @@ final class LocalRaftMember implements RaftMemberLifecycle {
   private final PeerAddressRegistry registry;
   private final MemberFullSync fullSync;
   private final RaftSelfCheck selfCheck;
+  final ThreadProgress.Steps selfChecks = new ThreadProgress.Steps();
 
   private volatile GroupSpec origin;
   private volatile RaftServer.@Nullable Division current;
@@ -237,7 +239,12 @@ final class LocalRaftMember implements RaftMemberLifecycle {
   public void runSelfCheck() {
     RaftServer.Division division = current;
     if (division != null) {
-      var _ = selfCheck.run(division);
+      selfChecks.begin();
+      try {
+        var _ = selfCheck.run(division);
+      } finally {
+        selfChecks.end();
+      }
     }
   }
 

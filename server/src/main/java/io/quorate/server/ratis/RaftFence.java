@@ -5,10 +5,10 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A flag that is raised while this node's disk does not accept writes, or while an operator has
- * isolated the node. Regardless of its role in Ratis, a fenced node sends no appends or heartbeats,
- * so that the followers elect a new leader, and it starts no election. The fence does not use
- * Ratis' locks, because a thread that is blocked on the disk may hold them. Thread-safe.
+ * A flag that is raised while this node must not lead, for example because it is stuck, or while an
+ * operator has isolated it. Regardless of its role in Ratis, a fenced node sends no appends or
+ * heartbeats, so that the followers elect a new leader. The fence does not use Ratis' locks,
+ * because a blocked thread may hold them. Thread-safe.
  */
 final class RaftFence {
   private volatile @Nullable String reason;
@@ -36,8 +36,8 @@ final class RaftFence {
   }
 
   /**
-   * Returns the disk problem that currently bars this node from acting as the leader, or empty if
-   * there is none.
+   * Returns the problem that currently bars this node from acting as the leader, or empty if there
+   * is none.
    */
   Optional<String> reason() {
     return Optional.ofNullable(reason);

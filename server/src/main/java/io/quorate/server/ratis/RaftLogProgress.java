@@ -7,6 +7,7 @@ import io.quorate.command.TermIndex;
 import io.quorate.proto.internal.v1.ShippedEntry;
 import io.quorate.ratis.QuorateStateMachine;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.concurrent.ThreadProgress;
 import io.quorate.server.raft.RetainedLog;
 import io.quorate.server.ratis.workaround.DurableAppendInterceptor;
 import io.quorate.server.storage.state.LocalState;
@@ -19,11 +20,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.segmented.LogBytes;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reports the progress of this node's Raft log: where it starts and ends, and how much of it is
@@ -42,6 +45,8 @@ public final class RaftLogProgress implements RetainedLog {
   private final DurableAppendInterceptor appends;
   private final LocalState state;
   private final HighWatermark highWatermark;
+  private final HighWatermarkGate gate;
+  private final LongSupplier slowBytes;
   private final CommitTimeHistory commits =
       new CommitTimeHistory(this::commitIndex, System::nanoTime);
   private volatile long lastIndexAtStart = -1;
@@ -50,7 +55,11 @@ public final class RaftLogProgress implements RetainedLog {
       LocalRaftMember division,
       DurableAppendInterceptor appends,
       LocalState state,
-      HighWatermark highWatermark) {
+      HighWatermark highWatermark,
+      HighWatermarkGate gate,
+      LongSupplier slowBytes) {
+    this.gate = gate;
+    this.slowBytes = slowBytes;
     this.highWatermark = highWatermark;
     this.division = division;
     this.appends = appends;
@@ -75,6 +84,71 @@ public final class RaftLogProgress implements RetainedLog {
 
   private long commitIndex() {
     return highWatermark.cappedCommitIndex();
+  }
+
+  /**
+   * How far the entries have come. All indexes are -1 while the local Raft member is stopped.
+   *
+   * @param committed Ratis' commit index, which disregards a write quorum
+   * @param isApplying whether an entry may be applied, but has not been
+   * @param awaitsWriteQuorum whether the next entry to apply needs more replicas
+   * @param slowBytes see {@link SlowTransferCounter}
+   */
+  public record Positions(
+      long last,
+      long flushed,
+      long committed,
+      long applied,
+      boolean isApplying,
+      boolean awaitsWriteQuorum,
+      long slowBytes) {}
+
+  /** Returns the current positions. Blocks while the log is locked. */
+  public Positions positions() {
+    RaftServer.Division current = division.current();
+    if (current == null || !current.getRaftLog().isOpened()) {
+      return new Positions(-1, -1, -1, -1, false, false, slowBytes.getAsLong());
+    }
+    RaftLog log = current.getRaftLog();
+    boolean applying = isApplying();
+    return new Positions(
+        log.getNextIndex() - 1,
+        log.getFlushIndex(),
+        log.getLastCommittedIndex(),
+        state.applied().index(),
+        applying,
+        !applying && gate.isBlocked(),
+        slowBytes.getAsLong());
+  }
+
+  private boolean isApplying() {
+    RaftServer.Division current = division.current();
+    if (current == null || division.applyFailure() != null) {
+      return false;
+    }
+    long target =
+        gate.isBlocked() ? gate.lastAppliedIndex() : current.getRaftLog().getLastCommittedIndex();
+    return target > state.applied().index();
+  }
+
+  /** Returns the progress of the thread that applies entries. */
+  public ThreadProgress applier() {
+    return new ThreadProgress() {
+      @Override
+      public @Nullable Thread thread() {
+        return isApplying() ? gate.lastApplier() : null;
+      }
+
+      @Override
+      public long position() {
+        return state.applied().index();
+      }
+    };
+  }
+
+  /** Returns whether the entries that were in the log at startup are applied. Takes no lock. */
+  public boolean hasReplayed() {
+    return state.applied().index() >= lastIndexAtStart;
   }
 
   /** Returns the first index of the local log, or -1 if the local Raft member is stopped. */

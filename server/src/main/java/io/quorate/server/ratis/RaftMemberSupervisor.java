@@ -41,8 +41,8 @@ import org.slf4j.LoggerFactory;
  *   <li>A start failed: it is retried with exponential backoff.
  *   <li>An election was aborted because the vote could not be persisted: the vote is rewritten, and
  *       the node starts another election.
- *   <li>The disk does not accept writes: nothing is done until it recovers, because every action
- *       would block on it.
+ *   <li>The node is fenced, for example because its disk hangs: nothing is done, because every
+ *       action would block.
  * </ul>
  */
 public final class RaftMemberSupervisor implements AutoCloseable {

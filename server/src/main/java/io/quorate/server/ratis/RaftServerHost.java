@@ -59,6 +59,7 @@ public final class RaftServerHost implements AutoCloseable {
 
   private final RaftServer server;
   private final AppendRequestExecutor appends = new AppendRequestExecutor(this::canAppendInline);
+  private final SlowTransferCounter slowTransfers = new SlowTransferCounter();
   private final PeerConnections connections;
   private final Map<RaftGroupId, HostedGroup> groups = new ConcurrentHashMap<>();
   private final Set<RaftGroupId> open = ConcurrentHashMap.newKeySet();
@@ -120,6 +121,7 @@ public final class RaftServerHost implements AutoCloseable {
           builder.intercept(incoming).intercept(new RaftAuthInterceptor(peers));
           added.forEach(builder::intercept);
           return builder
+              .addStreamTracerFactory(slowTransfers)
               .protocolNegotiator(
                   new RatisConnectionLimiter(
                       FileDescriptorBudget.ofThisProcess(), peers.security()))
@@ -170,6 +172,11 @@ public final class RaftServerHost implements AutoCloseable {
   /** Starts to open the Raft connections to the peer, and returns whether they are already open. */
   public boolean connect(String peer) {
     return connections.connect(peer);
+  }
+
+  /** See {@link SlowTransferCounter}. */
+  long slowBytesReceived() {
+    return slowTransfers.bytes();
   }
 
   boolean isUnreachable(RaftPeerId peer) {

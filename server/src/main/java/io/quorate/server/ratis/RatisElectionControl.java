@@ -14,20 +14,19 @@ import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
-import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.RoleAssignment;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts an immediate election on this node when the leader has failed. It does so by sending the
- * local Ratis server the same request that the leader would send for a leadership transfer
- * (TimeoutNow in Raft). Such an election skips the pre-vote, and voters grant their votes even if
- * they have not yet noticed the leader's failure.
+ * Starts an immediate election on this node when the leader has failed. Like that of a leadership
+ * transfer (TimeoutNow in Raft), it skips the pre-vote, and voters grant their votes even if they
+ * have not yet noticed the leader's failure.
  */
 final class RatisElectionControl implements ElectionControl, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RatisElectionControl.class);
@@ -38,7 +37,6 @@ final class RatisElectionControl implements ElectionControl, AutoCloseable {
   private final DurableAppendInterceptor appends;
   private final Consumer<String> resetChannel;
   private final BooleanSupplier eligible;
-  private final Logger log;
   private final ExecutorService probeExecutor =
       Executors.newThreadPerTaskExecutor(
           NodeThreads.virtual().name("quorate-peer-probe").factory());
@@ -49,9 +47,7 @@ final class RatisElectionControl implements ElectionControl, AutoCloseable {
       Supplier<RaftServer.@Nullable Division> division,
       DurableAppendInterceptor appends,
       Consumer<String> resetChannel,
-      BooleanSupplier eligible,
-      Logger log) {
-    this.log = log;
+      BooleanSupplier eligible) {
     this.server = server;
     this.group = group;
     this.division = division;
@@ -73,39 +69,10 @@ final class RatisElectionControl implements ElectionControl, AutoCloseable {
   }
 
   @Override
-  public boolean start(String leader, long term) {
-    return appends.withAppendsBlocked(() -> startNow(leader, term));
-  }
-
-  private boolean startNow(String leader, long term) {
-    TermIndex last = lastEntry();
-    StartLeaderElectionRequestProto request =
-        request(group, leader, server.getId().toString(), term, last);
-    try {
-      return server.startLeaderElection(request).getServerReply().getSuccess();
-    } catch (IOException | RuntimeException e) {
-      log.info("cannot start an election: {}", e.toString());
-      return false;
-    }
-  }
-
-  /**
-   * Builds the request that makes the candidate start an election, on behalf of the leader of
-   * {@code term}.
-   *
-   * @param last the position of the last entry in the candidate's log
-   */
-  static StartLeaderElectionRequestProto request(
-      RaftGroupId group, String leader, String candidate, long term, TermIndex last) {
-    return StartLeaderElectionRequestProto.newBuilder()
-        .setServerRequest(request(group, leader, candidate))
-        // Ratis requires the leader's last entry to be in the leader's term and not beyond the end
-        // of the candidate's log.
-        .setLeaderLastEntry(
-            org.apache.ratis.server.protocol.TermIndex.valueOf(
-                    term, last.term() == term ? last.index() : 0)
-                .toProto())
-        .build();
+  public boolean start(long term) {
+    RaftServer.Division current = division.get();
+    return current != null
+        && appends.withAppendsBlocked(() -> RoleAssignment.campaign(current, term));
   }
 
   /**

@@ -8,6 +8,7 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.concurrent.FatalErrorHandler;
 import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.concurrent.ThreadProgress;
 import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.CommitPolicy;
 import io.quorate.server.raft.CommitPolicySelector;
@@ -146,7 +147,9 @@ public final class RatisGroup implements Replicator, AutoCloseable {
             FollowerLog.of(division::ratisDivision),
             LoggerFactory.getLogger(DurableAppendInterceptor.class));
     this.highWatermark = new HighWatermark(division, watermarkGate);
-    this.log = new RaftLogProgress(division, appends, state, highWatermark);
+    this.log =
+        new RaftLogProgress(
+            division, appends, state, highWatermark, watermarkGate, host::slowBytesReceived);
     this.voteGuard = new DamagedLogVoteGuard(division::origin, log::end);
     this.elections =
         new ElectionMonitor(
@@ -180,8 +183,10 @@ public final class RatisGroup implements Replicator, AutoCloseable {
             appends,
             channels::reset,
             () ->
-                !fence.isRaised() && voteGuard.damage().isEmpty() && selfCheck.failure().isEmpty(),
-            LoggerFactory.getLogger(RatisElectionControl.class));
+                !fence.isRaised()
+                    && !elections.isCampaignDeferred()
+                    && voteGuard.damage().isEmpty()
+                    && selfCheck.failure().isEmpty());
     this.epochs =
         new EpochTransition(
             division,
@@ -391,13 +396,12 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   }
 
   /**
-   * Fences this node because its disk does not accept writes. The node neither acts as leader nor
-   * starts elections until {@link #unfence} is called, and pending proposals fail with outcome
-   * UNKNOWN. Never blocks, even if the disk hangs.
+   * Keeps this node from acting as the leader until {@link #unfence} is called. Pending proposals
+   * fail with outcome UNKNOWN. Takes none of Ratis' locks.
    */
   public void fence(String reason) {
     fence.raise(reason);
-    division.onFailure("this node's disk does not accept writes: " + reason);
+    division.onFailure("this node cannot lead: " + reason);
   }
 
   public void unfence() {
@@ -405,10 +409,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
     events.leadershipChanged();
   }
 
-  /**
-   * Returns the reason this node is fenced from leading and from starting elections, or empty if it
-   * is not fenced.
-   */
+  /** Returns the reason why this node is fenced from leading, or empty if it is not fenced. */
   public Optional<String> fenceReason() {
     return fence.reason();
   }
@@ -453,9 +454,28 @@ public final class RatisGroup implements Replicator, AutoCloseable {
     return selfCheck.failure().or(this::appendBlockedReason);
   }
 
-  /** Returns whether this node has stored the entries that were committed while it was down. */
-  public boolean hasCaughtUp() {
-    return appendMonitor.hasCaughtUp();
+  /** Returns whether this node is recovering for a reason that cannot be the leader's fault. */
+  public boolean hasLocalRecoveryReason() {
+    return recoveryReason().filter(it -> !it.equals(FollowerAppendMonitor.MISMATCH)).isPresent();
+  }
+
+  /**
+   * Returns whether this node is a leader that its majority answers, or has heard from its leader
+   * within the election timeout.
+   */
+  public boolean hasLeaderContact() {
+    Leadership now = leadership();
+    return now.isLeader()
+        ? now.ready() || isBecomingLeader()
+        : now.isFollowing()
+            && sinceLeaderContact()
+                .filter(since -> since.compareTo(electionTimeout().min()) < 0)
+                .isPresent();
+  }
+
+  /** Returns the progress of the thread that periodically takes the Raft member's lock. */
+  public ThreadProgress memberLock() {
+    return division.selfChecks;
   }
 
   @Override

@@ -48,8 +48,7 @@ public final class WarmupMember implements Consensus {
     this.spec = spec;
     this.requests = new RaftAdminRequestFactory(host.self(), group);
     this.electionControl =
-        new RatisElectionControl(
-            server, group, this::division, appends, id -> {}, () -> true, NOPLogger.NOP_LOGGER);
+        new RatisElectionControl(server, group, this::division, appends, id -> {}, () -> true);
   }
 
   static WarmupMember start(

@@ -21,6 +21,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.config.ClientLimits;
 import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.ReplicationSettingsStore;
+import io.quorate.server.health.NodeHealth;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.rpc.NodeHandlers;
 import io.quorate.server.security.Authorizer;

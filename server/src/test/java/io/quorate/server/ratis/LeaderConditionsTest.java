@@ -26,10 +26,10 @@ class LeaderConditionsTest {
           ineligible                     | false | false    | false    | not ready yet
           failed                         | false | false    | false    | not ready yet
           isolated                       | false | false    | false    | no response from n3
-          fenced                         | false | false    | false    | accept writes: stalled
+          fenced                         | false | false    | false    | cannot lead: stalled
           witness startingEpoch          | false | true     | false    | is a witness
           startingEpoch fenced           | false | false    | false    | just become the primary
-          fenced unconfirmed waiting     | false | false    | false    | accept writes: stalled
+          fenced unconfirmed waiting     | false | false    | false    | cannot lead: stalled
           unconfirmed waiting isolated   | false | false    | false    | waiting for n2
           """)
   void aLeaderIsReadyOnlyIfEveryConditionHolds(

@@ -159,7 +159,7 @@ class LogConfigurationTest {
     appendUnnoticed(configuration(1, 2, "ab"));
     assertVoters("a");
 
-    member.electionControl().start("b", 1);
+    member.electionControl().start(1);
 
     assertEquals(Role.FOLLOWER, member.leadership().role());
     assertEquals(1, member.currentTerm());
@@ -173,7 +173,7 @@ class LogConfigurationTest {
   @Test
   void theSupervisorMakesALeaderWithAWrongConfigurationStepDown() throws Exception {
     append(configuration(1, 1, "a"));
-    member.electionControl().start("b", 1);
+    member.electionControl().start(1);
     await().until(() -> member.leadership().ready());
     appendUnnoticed(configuration(2, 3, "ab"));
 
@@ -188,7 +188,7 @@ class LogConfigurationTest {
     append(SimulatedLeader.placeholder(1, 1));
     state.query(engine -> engine).orElseThrow().advance(2, 1);
 
-    member.electionControl().start("b", 1);
+    member.electionControl().start(1);
     assertEquals(1, member.currentTerm());
     member.division().runSelfCheck();
     assertTrue(

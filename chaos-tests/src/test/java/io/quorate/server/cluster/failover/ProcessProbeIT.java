@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.quorate.chaos.Clusters;
 import io.quorate.chaos.cluster.Cluster;
+import io.quorate.net.HostResolver;
 import io.quorate.server.config.TlsMode;
 import java.net.ServerSocket;
 import java.util.Locale;
@@ -30,17 +31,19 @@ class ProcessProbeIT {
             .create(mode.acceptsTls() ? builder.tls().set("auth.required", "false") : builder)
             .node(1);
     node.start();
-    await().until(() -> ProcessProbe.of(node.address()) == ProbeResult.ALIVE);
+    await().until(() -> ProcessProbe.of(node.address(), new HostResolver()) == ProbeResult.ALIVE);
     node.awaitStarted();
     node.terminate();
-    await().until(() -> ProcessProbe.of(node.address()) == ProbeResult.EXITED);
+    await().until(() -> ProcessProbe.of(node.address(), new HostResolver()) == ProbeResult.EXITED);
     assertFalse(node.log().contains("refused"), () -> node.log().tail(20));
   }
 
   @Test
   void reportsAPortThatNeverRespondsAsSilent() throws Exception {
     try (var frozen = new ServerSocket(0)) {
-      assertEquals(ProbeResult.UNRESPONSIVE, ProcessProbe.of("127.0.0.1:" + frozen.getLocalPort()));
+      assertEquals(
+          ProbeResult.UNRESPONSIVE,
+          ProcessProbe.of("127.0.0.1:" + frozen.getLocalPort(), new HostResolver()));
     }
   }
 }

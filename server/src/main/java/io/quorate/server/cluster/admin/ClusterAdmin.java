@@ -118,7 +118,16 @@ public final class ClusterAdmin implements ClusterApi {
 
   @Override
   public CompletableFuture<NodeStatus> memberStatus(String member, RequestContext call) {
-    return remote.localStatus(find(member).grpc(), call.deadline());
+    PeerAddress peer = find(member);
+    return remote
+        .localStatus(peer.grpc(), call.deadline())
+        .thenApply(
+            status -> {
+              if (!status.getNodeId().equals(peer.id())) {
+                throw RequestException.unavailable("another node responds at " + peer.grpc());
+              }
+              return status;
+            });
   }
 
   @Override

@@ -3,7 +3,6 @@ package io.quorate.server.cluster.election;
 import io.quorate.command.ReplicaSet;
 import io.quorate.proto.internal.v1.LeadershipIntent;
 import io.quorate.server.cluster.failover.ProbeResult;
-import io.quorate.server.cluster.stall.Stall;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.LeaderHistory.LeaderTerm;
 import io.quorate.server.raft.Membership;
@@ -15,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param trigger the event that started the election: bootstrap, timeout, process_exit, transfer,
  *     step_down, drain, stop, data_mismatch, remove, demote, witness, disk_full, disk_stalled,
- *     isolate, restart, lost_quorum, promotion or unknown
+ *     unhealthy, isolate, restart, lost_quorum, promotion or unknown
  * @param kind the category of the root cause: process_exit, connection_lost, pause, gc, disk_stall,
- *     requested, bootstrap, restarted or unknown
+ *     no_progress, requested, bootstrap, restarted or unknown
  * @param cause a one-sentence explanation for operators
  */
 record ElectionCause(String trigger, String kind, String cause) {
@@ -174,12 +173,16 @@ record ElectionCause(String trigger, String kind, String cause) {
                   + " transferred leadership to a member with data";
           case "disk_full" -> "the disk of " + formerName + " is full";
           case "disk_stalled" -> "the disk of " + formerName + " stalled: " + intent.getReason();
+          case "unhealthy" -> formerName + " could not serve: " + intent.getReason();
           default -> formerName + " gave up leadership (" + trigger + ")" + requestedBy;
         };
     String reelectedSuffix = intent.getNodeId().equals(winner) ? ", but was then re-elected" : "";
-    return new ElectionCause(
-        trigger,
-        trigger.equals("disk_stalled") ? "disk_stall" : "requested",
-        cause + reelectedSuffix);
+    String kind =
+        switch (trigger) {
+          case "disk_stalled" -> "disk_stall";
+          case "unhealthy" -> "no_progress";
+          default -> "requested";
+        };
+    return new ElectionCause(trigger, kind, cause + reelectedSuffix);
   }
 }

@@ -253,10 +253,9 @@ public final class ElectionRecorder {
   /** Returns when the outage that an election ended began, or 0 if that is unknown. */
   private long outageStartNanos(WonElection won, LeaderTerm former, LeaderFailureReport report) {
     long own = won.lastContactNanos();
-    OptionalLong announced = intents.transferAnnouncedNanos(former.term());
+    OptionalLong announced = intents.stoppedServingNanos(former.term());
     if (own != 0 && announced.isPresent()) {
-      // The leader holds writes from its announcement on, although its heartbeats continue. The
-      // announcement is ignored if it arrived after the election had started.
+      // An announcement is ignored if it arrived after the election had started.
       long nanos = announced.getAsLong();
       return won.candidateSinceNanos() - nanos >= 0 ? nanos : own;
     }

@@ -4,7 +4,6 @@ import io.quorate.command.ClusterCodec;
 import io.quorate.command.Command.RecordElection;
 import io.quorate.proto.internal.v1.FormerLeader;
 import io.quorate.proto.internal.v1.TermLeader;
-import io.quorate.server.cluster.stall.Stall;
 import io.quorate.server.raft.LeaderHistory.LeaderTerm;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Replicator;

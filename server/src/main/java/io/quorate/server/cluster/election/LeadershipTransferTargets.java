@@ -31,6 +31,7 @@ public final class LeadershipTransferTargets {
           NodeState.DRAINING,
           NodeState.DISK_FULL,
           NodeState.DISK_STALLED,
+          NodeState.STALLED,
           NodeState.HALTED,
           NodeState.STOPPED,
           NodeState.STARTING,
@@ -61,24 +62,26 @@ public final class LeadershipTransferTargets {
   }
 
   /**
-   * Orders the voters that could take over leadership by their {@link SuccessorRank}. Blocks for up
-   * to half a second per peer.
+   * Orders the voters that could take over leadership by their number of faults, and then by their
+   * {@link SuccessorRank}. Blocks for up to half a second per peer.
    */
   public Candidates rank() {
     Membership membership = replicator.membership();
     List<PeerAddress> eligible = new ArrayList<>();
-    Map<String, SuccessorRank> ranks = new TreeMap<>();
+    Map<String, NodeStatus> statuses = new TreeMap<>();
     List<String> rejectionReasons = new ArrayList<>();
+    long commitIndex = replicator.commitIndex();
     for (PeerAddress peer : membership.peers()) {
       if (!peer.id().equals(replicator.self()) && membership.voters().contains(peer.id())) {
-        long commitIndex = replicator.commitIndex();
-        ineligibilityReason(
-                peer,
-                status -> ranks.put(peer.id(), SuccessorRank.of(peer.id(), status, commitIndex)))
+        ineligibilityReason(peer, status -> statuses.put(peer.id(), status))
             .ifPresentOrElse(rejectionReasons::add, () -> eligible.add(peer));
       }
     }
-    eligible.sort(Comparator.comparing(peer -> Objects.requireNonNull(ranks.get(peer.id()))));
+    eligible.sort(
+        Comparator.comparing(
+            peer -> Objects.requireNonNull(statuses.get(peer.id())),
+            Comparator.comparingInt(NodeStatus::getFaultsCount)
+                .thenComparing(it -> SuccessorRank.of(it.getNodeId(), it, commitIndex))));
     return new Candidates(eligible, rejectionReasons);
   }
 

@@ -1,7 +1,5 @@
 package io.quorate.server.cluster.election;
 
-import io.quorate.server.cluster.stall.Stall;
-import io.quorate.server.cluster.stall.StallDiagnosis;
 import io.quorate.server.raft.LeaderContacts.Contact;
 import io.quorate.server.raft.LeaderHistory;
 import io.quorate.server.raft.LeaderHistory.LeaderTerm;
@@ -81,7 +79,7 @@ public record LocalElectionObservations(
     long nanos = contact.nanos();
     if (contact.ownTerm()) {
       var loss = replicator.elections().quorumLoss(contact.term());
-      nanos = diagnosis.beforeDiskStall(loss == null ? nanos : Math.min(nanos, loss.startNanos()));
+      nanos = loss == null ? nanos : Math.min(nanos, loss.startNanos());
     }
     long first = replicator.elections().contacts().firstNanos(contact);
     return new Contact(

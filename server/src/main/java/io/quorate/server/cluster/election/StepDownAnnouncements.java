@@ -13,8 +13,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Stores the announcements that leaders send before they give up leadership, keyed by term. A later
- * announcement in the same term replaces the earlier one. Thread-safe.
+ * Stores why leaders give up leadership, keyed by term: their own announcements, and the faults for
+ * which followers replace them. A later announcement in the same term replaces the earlier one.
+ * Thread-safe.
  */
 public final class StepDownAnnouncements {
   private static final int MAX_RETAINED = 32;
@@ -88,11 +89,15 @@ public final class StepDownAnnouncements {
   }
 
   /**
-   * Returns the {@link System#nanoTime} at which the leader of the term announced a planned
-   * leadership transfer, or empty if it did not. The leader accepts writes until then.
+   * Returns the {@link System#nanoTime} at which the leader of the term stopped serving although
+   * its heartbeats continued: when it announced a planned transfer, or when the fault began for
+   * which it was replaced. Returns empty in all other cases.
    */
-  synchronized OptionalLong transferAnnouncedNanos(long term) {
+  synchronized OptionalLong stoppedServingNanos(long term) {
     Received received = byTerm.get(term);
+    if (received != null && received.intent().getFaultMs() > 0) {
+      return OptionalLong.of(received.nanos() - received.intent().getFaultMs() * 1_000_000);
+    }
     return received == null
             || received.intent().getTarget().isEmpty()
             || !PLANNED.contains(received.intent().getTrigger())

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Transfers leadership from an elected witness to the data member with the most complete log. Runs
- * on its own thread.
+ * Transfers leadership from an elected witness to the healthy data member with the most complete
+ * log. Runs on its own thread.
  *
  * <p>A witness is elected only when no other member has the newest log. Raft sends the missing
  * entries to the target before the transfer, and the cluster accepts no writes until then.
@@ -32,6 +32,7 @@ public final class WitnessLeadershipTransfer implements AutoCloseable {
 
   private final Replicator replicator;
   private final Predicate<String> isWitness;
+  private final Predicate<String> isHealthy;
   private final StepDownAnnouncer publisher;
   private final BackgroundTask task;
   // The last term for which the leadership transfer was logged, so that retries are not logged
@@ -45,7 +46,11 @@ public final class WitnessLeadershipTransfer implements AutoCloseable {
    * @param isWitness tests whether another member is also a witness
    */
   public WitnessLeadershipTransfer(
-      Replicator replicator, Predicate<String> isWitness, StepDownAnnouncer publisher) {
+      Replicator replicator,
+      Predicate<String> isWitness,
+      Predicate<String> isHealthy,
+      StepDownAnnouncer publisher) {
+    this.isHealthy = isHealthy;
     this.replicator = replicator;
     this.isWitness = isWitness;
     this.publisher = publisher;
@@ -94,7 +99,9 @@ public final class WitnessLeadershipTransfer implements AutoCloseable {
     return membership.voters().stream()
         .filter(id -> !id.equals(replicator.self()) && !isWitness.test(id))
         .filter(replicator::isResponsive)
-        .max(Comparator.comparingLong(replicator::matchIndex));
+        .max(
+            Comparator.<String, Boolean>comparing(isHealthy::test)
+                .thenComparingLong(replicator::matchIndex));
   }
 
   @Override

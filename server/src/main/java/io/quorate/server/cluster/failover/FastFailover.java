@@ -56,6 +56,9 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
    */
   private record FirstDetection(String leader, long term, boolean resigned) {}
 
+  /** This node's request to replace a faulty leader, and the action to take if a majority agrees. */
+  private record Replacement(LeadershipIntent fault, Runnable onAgreed) {}
+
   private final Consensus replicator;
   private final ElectionControl electionControl;
   private final PeerConnectionManager connections;
@@ -86,6 +89,7 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
   private final LeaderSuspicionTracker suspicions = new LeaderSuspicionTracker();
   private final FailoverRateLimiter damper = new FailoverRateLimiter();
   private FirstDetection firstDetection = new FirstDetection("", 0, false);
+  private Replacement replacement = new Replacement(LeadershipIntent.getDefaultInstance(), () -> {});
 
   /**
    * Creates the failure detector and starts listening for peer connection events.
@@ -213,12 +217,33 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
   }
 
   /**
+   * Asks the other voters to replace a leader that is running, but faulty. The request expires
+   * unless it is repeated. No election timeout would replace such a leader, so this also works if
+   * fast failover is disabled.
+   *
+   * @param onAgreed runs before the election, once a majority has made the same request
+   */
+  public void onLeaderFault(LeadershipIntent fault, Runnable onAgreed) {
+    submit(
+        () -> {
+          if (replicator.leadership().term() == fault.getTerm()) {
+            replacement = new Replacement(fault, onAgreed);
+            onLeaderLost(fault.getNodeId(), true);
+          }
+        });
+  }
+
+  private boolean isFaulty(String leader, long term) {
+    return replacement.fault().getNodeId().equals(leader) && replacement.fault().getTerm() == term;
+  }
+
+  /**
    * Handles a leader failure or resignation that this node observed directly, and notifies the
    * other members.
    */
   private void onLeaderLost(String peer, boolean resigned) {
     Leadership now = replicator.leadership();
-    if (!enabled || !electionControl.canBecomeLeader() || !follows(peer, now)) {
+    if ((!enabled && !isFaulty(peer, now.term())) || !electionControl.canBecomeLeader() || !follows(peer, now)) {
       return;
     }
     if (!firstDetection.leader().equals(peer) || firstDetection.term() != now.term()) {
@@ -262,7 +287,7 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
                   report.getTerm(),
                   new TermIndex(report.getLastTerm(), report.getLastIndex()),
                   report.getResigned()));
-          if (!suspicions.contains(
+          if (!report.getResigned() && !suspicions.contains(
               replicator.self(), report.getLeader(), report.getTerm(), System.nanoTime())) {
             // Check the leader's process now, because this node may not have noticed the failure
             // yet.
@@ -288,6 +313,9 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
     if (rank.isEmpty() || !membership.voters().contains(replicator.self())) {
       return;
     }
+    if (isFaulty(leader, term)) {
+      replacement.onAgreed().run();
+    }
     int count = suspicions.count(leader, term, membership, System.nanoTime());
     if (rank.getAsInt() == 0) {
       start(leader, term, count, true);
@@ -307,21 +335,21 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
     Leadership now = replicator.leadership();
     if (!follows(leader, now)
         || now.term() != term
-        || !replicator.membership().previousVoters().isEmpty()
+        || (!replicator.membership().previousVoters().isEmpty() && !isFaulty(leader, term))
         || !damper.tryAcquire(leader, term, connections.incarnation(leader), System.nanoTime())) {
       return;
     }
     boolean started = electionControl.start(leader, term);
     // Build the log message only after starting the election, because the first string formatting
     // call in a JVM takes milliseconds.
+    String name = replicator.membership().nameOf(leader);
     String reason =
-        "%s, as %d voters %s"
-            .formatted(
-                firstDetection.resigned()
-                    ? replicator.membership().nameOf(leader) + " has resigned"
-                    : "the process of " + replicator.membership().nameOf(leader) + " has exited",
-                voters,
-                firstDetection.resigned() ? "reported" : "observed");
+        isFaulty(leader, term)
+            ? "%s is faulty (%s), as %d voters reported"
+                .formatted(name, replacement.fault().getReason(), voters)
+            : firstDetection.resigned()
+                ? "%s has resigned, as %d voters reported".formatted(name, voters)
+                : "the process of %s has exited, as %d voters observed".formatted(name, voters);
     if (started) {
       log.info(
           "{}; started an election immediately, because this node {}",

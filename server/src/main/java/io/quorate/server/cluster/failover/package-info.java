@@ -16,14 +16,14 @@
  * only if nothing has happened at least 250 ms later, because a split vote costs more time than the
  * election timeout would.
  *
- * <p>A leader whose disk has stalled announces its resignation over the same connections, and the
- * followers then proceed as if its process had exited.
+ * <p>The followers proceed in the same way if the leader announces its resignation, or if they find
+ * it faulty (docs/design/health.md).
  *
  * <p>Safety depends only on Raft: nothing in this package modifies a vote, a term or a log. Rate
  * limiting bounds the effect of false alarms, such as a firewall that refuses connections to a live
  * leader, to one election every three seconds per follower and incarnation of a node's process. The
- * setting {@code election.fast_failover} disables the feature. For the interaction with leases, see
- * {@link io.quorate.server.request.read.LeaderLease}.
+ * setting {@code election.fast_failover} disables it, except for a faulty leader. For the
+ * interaction with leases, see {@link io.quorate.server.request.read.LeaderLease}.
  */
 @NullMarked
 package io.quorate.server.cluster.failover;

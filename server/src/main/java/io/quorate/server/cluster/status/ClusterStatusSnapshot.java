@@ -12,6 +12,7 @@ import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.SuccessorRank;
 import io.quorate.server.raft.UnreachablePrimaryAdvice;
 import io.quorate.status.ClusterStatusSummarizer;
+import io.quorate.status.FaultKind;
 import io.quorate.status.HaltedReplica;
 import io.quorate.status.MirrorReports;
 import io.quorate.status.NodeRole;
@@ -34,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param observer the peer ID of the node that queried the members
  * @param statuses each member's own status, keyed by peer ID; unresponsive members are absent
+ * @param lastKnown the last health report of each member, however old, keyed by peer ID
  * @param foreignNodes a description of the foreign node that responded at a member's address, keyed
  *     by that member's ID
  * @param contactTimeout how long a member may go without responding to the leader before it no
@@ -43,6 +45,7 @@ record ClusterStatusSnapshot(
     String observer,
     Membership membership,
     Map<String, NodeStatus> statuses,
+    Map<String, NodeStatus> lastKnown,
     Map<String, String> foreignNodes,
     Duration contactTimeout) {
   /**
@@ -93,6 +96,45 @@ record ClusterStatusSnapshot(
         .filter(id -> isAcknowledging(statuses.get(id)) || !statuses.containsKey(id))
         .filter(id -> unresponsiveReason(id).isEmpty())
         .collect(Collectors.toCollection(HashSet::new));
+  }
+
+  MemberFaults faults() {
+    return new MemberFaults(statuses);
+  }
+
+  /** Returns the faults without those of learners, which no majority needs. */
+  MemberFaults voterFaults() {
+    return faults().only(id -> membership.allVoters().anyMatch(id::equals));
+  }
+
+  /** Returns the live voters that could be relied on if another one failed. */
+  Set<String> reliableVoters() {
+    Set<String> live = liveVoters();
+    String leader = leader().map(NodeStatus::getNodeId).orElse("");
+    MemberFaults faults = voterFaults();
+    live.removeIf(
+        id -> !id.equals(leader) && faults.problem(id).or(() -> readProblem(id)).isPresent());
+    live.removeAll(faults.disconnectedFrom(leader));
+    // A voter that answers only the leader's heartbeats serves no reads and forwards no writes.
+    leader().ifPresent(it -> it.getFaultsList().forEach(fault -> live.remove(fault.getPeerId())));
+    return live;
+  }
+
+  /** Returns why a member cannot serve linearizable reads, unless a reported fault explains it. */
+  Optional<String> readProblem(String id) {
+    boolean leaderServes =
+        leader()
+            .filter(NodeStatus::getLeaderReady)
+            .filter(leader -> leader.getReplication().getBlockedReason().isEmpty())
+            .filter(leader -> voterFaults().problem(leader.getNodeId()).isEmpty())
+            .filter(
+                leader ->
+                    leader.getNodeId().equals(id)
+                        || MemberFaults.first(leader, FaultKind.READ::equals).isEmpty())
+            .isPresent();
+    return Optional.ofNullable(statuses.get(id))
+        .filter(_ -> leaderServes)
+        .flatMap(status -> MemberFaults.first(status, FaultKind.READ::equals));
   }
 
   /**
@@ -263,7 +305,7 @@ record ClusterStatusSnapshot(
           membership
               .allVoters()
               .filter(id -> !live.contains(id))
-              .map(membership::nameOf)
+              .map(id -> membership.nameOf(id) + stateInParentheses(id))
               .sorted()
               .collect(Collectors.joining(", "));
       return Optional.of(
@@ -271,15 +313,19 @@ record ClusterStatusSnapshot(
               + live.size()
               + " of "
               + membership.allVoters().count()
-              + " voters reachable; unavailable: "
+              + " voters can acknowledge writes; unavailable: "
               + unavailable);
     }
     Optional<NodeStatus> leader = leader();
     if (leader.isEmpty()) {
-      return Optional.of("no leader: an election is in progress");
+      return Optional.of(noLeaderReason());
     }
     if (replication.filter(settings -> !settings.getBlockedReason().isEmpty()).isPresent()) {
       return Optional.of(replication.get().getBlockedReason());
+    }
+    Optional<String> stall = MemberFaults.first(leader.get(), FaultKind::stopsWrites);
+    if (stall.isPresent()) {
+      return Optional.of("leader " + leader.get().getId() + " makes no progress: " + stall.get());
     }
     return leader.get().getLeaderReady()
         ? DiskFullPolicy.evaluate(nodes())
@@ -293,13 +339,33 @@ record ClusterStatusSnapshot(
                     .orElse(""));
   }
 
+  /** Returns the state of a voter that responds, but does not count, as a suffix for its name. */
+  private String stateInParentheses(String id) {
+    NodeStatus reported = statuses.get(id);
+    return reported == null || isAcknowledging(reported) ? "" : " (" + reported.getState() + ")";
+  }
+
+  private String noLeaderReason() {
+    if (statuses.values().stream().anyMatch(node -> NodeRole.of(node) == NodeRole.CANDIDATE)) {
+      return "no leader: an election is in progress";
+    }
+    return statuses.values().stream()
+        .filter(node -> !node.getLeader().isEmpty())
+        .max(Comparator.comparingLong(NodeStatus::getTerm))
+        .map(
+            node ->
+                "no leader: %s follows %s, which does not respond to %s"
+                    .formatted(node.getId(), node.getLeader(), membership.nameOf(observer)))
+        .orElse("no leader, and no voter is a candidate yet");
+  }
+
   ClusterStatus.Builder toStatus() {
     Optional<String> unwritable = unwritableReason();
     ClusterStatus.Builder status =
         ClusterStatus.newBuilder()
             .setReportedBy(membership.nameOf(observer))
             .setMode(hasAppointedPrimary() ? "primary-replica" : "consensus")
-            .setFailureTolerance(Math.max(0, tolerance(liveVoters())))
+            .setFailureTolerance(Math.max(0, tolerance(reliableVoters())))
             .setWritable(unwritable.isEmpty())
             .setReason(unwritable.orElse(""));
     statuses.values().stream().mapToLong(NodeStatus::getTerm).max().ifPresent(status::setTerm);
@@ -396,7 +462,14 @@ record ClusterStatusSnapshot(
   }
 
   private NodeStatus unreachableStatus(PeerAddress peer) {
-    NodeStatus.Builder status = mergeLeaderView(NodeStatus.getDefaultInstance(), peer.id());
+    NodeStatus known = lastKnown.getOrDefault(peer.id(), NodeStatus.getDefaultInstance());
+    NodeStatus.Builder status =
+        mergeLeaderView(known, peer.id())
+            .clearFaults()
+            .clearLeader()
+            .clearLeaderReady()
+            .clearCannotAppend()
+            .clearWallMs();
     if (status.hasLagOperations()) {
       long leaderOperations = leader().orElseThrow().getOperations();
       status.setOperations(Math.max(0, leaderOperations - status.getLagOperations()));
@@ -407,12 +480,27 @@ record ClusterStatusSnapshot(
         .setAddress(peer.grpc())
         .setRaft(peer.raft())
         .setHttp(peer.http())
-        .setRole(NodeRole.NONE.label())
+        .setRole(
+            (NodeRole.of(known) == NodeRole.WITNESS ? NodeRole.WITNESS : NodeRole.NONE).label())
         .setVoter(membership.voters().contains(peer.id()))
         .setState(NodeState.UNREACHABLE.label())
         .setReachable(false)
-        .setReason(foreignNodes.getOrDefault(peer.id(), "not responding"))
+        .setReason(foreignNodes.getOrDefault(peer.id(), unreachableReason(peer.id(), known)))
         .build();
+  }
+
+  private String unreachableReason(String id, NodeStatus known) {
+    String link =
+        statuses.getOrDefault(observer, NodeStatus.getDefaultInstance()).getFaultsList().stream()
+            .filter(fault -> fault.getPeerId().equals(id))
+            .map(fault -> "; " + membership.nameOf(observer) + " has had " + fault.getReason())
+            .findFirst()
+            .orElse("");
+    return "not responding"
+        + link
+        + (known.getReason().isEmpty()
+            ? ""
+            : "; its last state was %s: %s".formatted(known.getState(), known.getReason()));
   }
 
   /**
@@ -466,11 +554,25 @@ record ClusterStatusSnapshot(
     }
     if (NodeState.of(status) == NodeState.RUNNING) {
       Optional<String> isolationReason = unresponsiveReason(peer.id());
+      Optional<String> link = faults().linkProblem(peer.id());
+      Optional<String> read = readProblem(peer.id());
       if (isolationReason.isPresent()) {
-        status.setState(NodeState.ISOLATED.label()).setReason(isolationReason.get());
+        String cause = link.map(problem -> "; " + problem).orElse("");
+        status.setState(NodeState.ISOLATED.label()).setReason(isolationReason.get() + cause);
+      } else if (link.isPresent()) {
+        status.setState(NodeState.DEGRADED.label()).setReason(link.get());
+      } else if (read.isPresent()) {
+        boolean leads = NodeRole.of(reported) == NodeRole.LEADER;
+        status.setState((leads ? NodeState.DEGRADED : NodeState.LAGGING).label());
+        status.setReason(read.get());
       } else if (ReplicaState.of(status.getReplicaState()) == ReplicaState.LAGGING) {
         status.setState(NodeState.LAGGING.label());
       }
+    } else if (NodeState.of(status) == NodeState.STALLED
+        || NodeState.of(status) == NodeState.RECOVERING) {
+      faults()
+          .linkProblem(peer.id())
+          .ifPresent(link -> status.setReason(status.getReason() + "; " + link));
     }
     return status.build();
   }

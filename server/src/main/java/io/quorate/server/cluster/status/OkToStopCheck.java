@@ -6,8 +6,10 @@ import io.quorate.proto.v1.OkToStopReply;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
@@ -27,8 +29,7 @@ final class OkToStopCheck {
     Set<String> before = view.respondingVoters();
     Set<String> after = new HashSet<>(before);
     after.remove(node.id());
-    OkToStopReply.Builder reply =
-        OkToStopReply.newBuilder().setFailureToleranceAfter(Math.max(0, view.tolerance(after)));
+    OkToStopReply.Builder reply = OkToStopReply.newBuilder();
     boolean voter = membership.allVoters().anyMatch(node.id()::equals);
     boolean responding = view.statuses().containsKey(node.id());
     if (!responding) {
@@ -50,6 +51,20 @@ final class OkToStopCheck {
           .setOk(false)
           .setReason(describeLostMajority(membership, node, before, after, voter))
           .build();
+    }
+    MemberFaults faults = view.voterFaults().only(id -> !id.equals(node.id()));
+    Map<String, String> impaired = new TreeMap<>();
+    for (String id : after) {
+      faults.problem(id).or(() -> view.readProblem(id)).ifPresent(it -> impaired.put(id, it));
+    }
+    after.removeAll(impaired.keySet());
+    reply.setFailureToleranceAfter(Math.max(0, view.tolerance(after)));
+    if (responding && !membership.isMajority(after)) {
+      var first = impaired.entrySet().iterator().next();
+      String reason =
+          "without %s, the majority would depend on %s: %s"
+              .formatted(node.name(), membership.nameOf(first.getKey()), first.getValue());
+      return reply.setOk(false).setReason(reason).build();
     }
     Optional<String> writeQuorumProblem = view.writeQuorumProblemWithout(node);
     if (responding && writeQuorumProblem.isPresent()) {

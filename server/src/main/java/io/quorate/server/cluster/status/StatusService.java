@@ -35,9 +35,20 @@ public final class StatusService {
   private final Replicator replicator;
   private final Supplier<NodeStatus> local;
   private final PeerStatusClient probe;
+  private final Supplier<Map<String, NodeStatus>> lastKnown;
 
+  /**
+   * Creates the service.
+   *
+   * @param lastKnown supplies the last health report of each other member, by peer ID
+   */
   public StatusService(
-      String cluster, Replicator replicator, Supplier<NodeStatus> local, PeerStatusClient probe) {
+      String cluster,
+      Replicator replicator,
+      Supplier<NodeStatus> local,
+      PeerStatusClient probe,
+      Supplier<Map<String, NodeStatus>> lastKnown) {
+    this.lastKnown = lastKnown;
     this.cluster = cluster;
     this.replicator = replicator;
     this.local = local;
@@ -50,20 +61,24 @@ public final class StatusService {
 
   /**
    * Returns how many more voters can fail before writes stop, judging only by the responses to this
-   * leader's heartbeats. Contacts no other node, and returns 0 unless this node is the leader.
+   * leader's heartbeats and probes. Contacts no other node, and returns 0 unless this node is the
+   * leader.
    */
   public int localFailureTolerance() {
     if (!replicator.leadership().isLeader()) {
       return 0;
     }
+    var statuses = new HashMap<>(lastKnown.get());
+    statuses.put(replicator.self(), local.get());
     var view =
         new ClusterStatusSnapshot(
             replicator.self(),
             replicator.membership(),
-            Map.of(replicator.self(), local.get()),
+            statuses,
+            Map.of(),
             Map.of(),
             replicator.unresponsiveAfter(CONTACT_TIMEOUT));
-    return Math.max(0, view.tolerance(view.liveVoters()));
+    return Math.max(0, view.tolerance(view.reliableVoters()));
   }
 
   public CompletableFuture<ClusterStatus> cluster(Deadline deadline) {
@@ -166,6 +181,7 @@ public final class StatusService {
                   replicator.self(),
                   membership,
                   statuses,
+                  lastKnown.get(),
                   foreignNodes,
                   replicator.unresponsiveAfter(CONTACT_TIMEOUT));
             });

@@ -23,7 +23,7 @@ import io.quorate.server.cluster.election.LeaderIsolation;
 import io.quorate.server.cluster.election.LeadershipLossReporter;
 import io.quorate.server.cluster.election.LocalElectionObservations;
 import io.quorate.server.cluster.election.RemoteLeaderFailureInvestigator;
-import io.quorate.server.cluster.election.SelfFencing;
+import io.quorate.server.cluster.election.StallDiagnosis;
 import io.quorate.server.cluster.membership.JoinService;
 import io.quorate.server.cluster.membership.MemberRegistrar;
 import io.quorate.server.cluster.membership.MembershipAdmin;
@@ -32,13 +32,10 @@ import io.quorate.server.cluster.membership.MembershipProposals;
 import io.quorate.server.cluster.membership.MembershipReconciler;
 import io.quorate.server.cluster.membership.OwnMembershipMonitor;
 import io.quorate.server.cluster.membership.PeerHealth;
-import io.quorate.server.cluster.stall.DiskStallHistory;
-import io.quorate.server.cluster.stall.StallDiagnosis;
 import io.quorate.server.cluster.status.LocalNodeStatusSupplier;
 import io.quorate.server.cluster.status.StatusService;
 import io.quorate.server.concurrent.VirtualThreadExecutor;
 import io.quorate.server.config.ElectionSettings;
-import io.quorate.server.config.StorageSettings;
 import io.quorate.server.metrics.ActivityHistory;
 import io.quorate.server.peer.GrpcPeerAdminClient;
 import io.quorate.server.peer.GrpcPeerStatusClient;
@@ -46,7 +43,6 @@ import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.ratis.RatisGroup;
 import io.quorate.server.request.write.Proposer;
 import io.quorate.server.rpc.AsyncCalls;
-import io.quorate.server.storage.disk.DiskWatchdog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -63,13 +59,12 @@ final class ClusterManager implements AutoCloseable {
   private static final Duration REPORT_INTERVAL = Duration.ofMillis(200);
 
   final JoinService joinService;
+  final NodeStatusPopulator statusDetails;
   final LocalNodeStatusSupplier localStatus;
   final ClusterAdmin api;
 
   private final GroupCoreComponents core;
   private final RatisGroup replicator;
-  private final LeaderStepDownHandler leadership;
-  private final DiskStallHistory stalls = new DiskStallHistory();
   private final LocalElectionObservations signals;
   private final VirtualThreadExecutor threads;
   private final MemberRegistrar registration;
@@ -84,14 +79,14 @@ final class ClusterManager implements AutoCloseable {
       LeaderStepDownHandler leadership,
       RequestPipeline requests,
       ConsistencyChecks checks,
+      GroupHealth groupHealth,
       Supplier<Topology> topology) {
     this.core = core;
     this.replicator = core.replicator;
-    this.leadership = leadership;
     this.signals =
         new LocalElectionObservations(
             replicator,
-            new StallDiagnosis(replicator.elections().pauses(), stalls),
+            new StallDiagnosis(replicator.elections().pauses(), groupHealth.disk::lastFault),
             core.config.electionTimeoutLimit().multipliedBy(2),
             core.config.get(ElectionSettings.TIMEOUT_MIN),
             core.memberCache::isWitness);
@@ -137,6 +132,7 @@ final class ClusterManager implements AutoCloseable {
             failureReports,
             InstantSource.system(),
             threads);
+    this.statusDetails = new NodeStatusPopulator(core, groupHealth.member, checks.checker);
     this.localStatus =
         new LocalNodeStatusSupplier(
             profile,
@@ -144,14 +140,15 @@ final class ClusterManager implements AutoCloseable {
             core.state,
             drain::isDraining,
             reconciler::pendingReasons,
-            new NodeStatusPopulator(core, checks.checker)::addTo);
+            statusDetails::addTo);
     this.activity = core.metrics.newActivityHistory();
     StatusService statusService =
         new StatusService(
             profile.cluster(),
             replicator,
             localStatus,
-            new GrpcPeerStatusClient(core.peerConnections));
+            new GrpcPeerStatusClient(core.peerConnections),
+            groupHealth.links::lastKnown);
     core.metrics.failureTolerance(statusService::localFailureTolerance);
     this.api =
         new ClusterAdmin(
@@ -242,11 +239,6 @@ final class ClusterManager implements AutoCloseable {
     reconciler.start();
     admission.start();
     elections.start();
-    core.resources.add(
-        DiskWatchdog.of(
-            core.config.dataDir(),
-            core.config.get(StorageSettings.STALL_TIMEOUT),
-            new SelfFencing(replicator, stalls, leadership)));
     LeadershipLossReporter report =
         new LeadershipLossReporter(
             replicator,

@@ -29,6 +29,7 @@ import io.quorate.server.config.SecuritySettings;
 import io.quorate.server.config.SharedSettings;
 import io.quorate.server.config.WatchSettings;
 import io.quorate.server.etcd.EtcdMember;
+import io.quorate.server.health.MemberHealth;
 import io.quorate.server.peer.GrpcPeerAdminClient;
 import io.quorate.server.peer.PeerRequestDispatcher;
 import io.quorate.server.raft.GroupSpec;
@@ -74,7 +75,7 @@ public final class Group implements AutoCloseable {
   private final ClusterManager cluster;
   private final GroupShipping shipping;
   private final GroupArchiveSource archive;
-  private final MemberHealth health;
+  private final GroupHealth health;
   private final OverriddenSettingWarnings settingWarnings;
 
   /**
@@ -91,12 +92,14 @@ public final class Group implements AutoCloseable {
     this.monitor = new ReplicationMonitor(core, checks);
     this.requests = new RequestPipeline(core, monitor.lagMonitor);
     this.storage = new GroupStorage(core, requests.indexes);
+    this.health = new GroupHealth(core, requests, leadership);
     this.cluster =
         resources.add(
-            new ClusterManager(core, leadership, requests, checks, () -> topology().current()));
+            new ClusterManager(
+                core, leadership, requests, checks, health, () -> topology().current()));
     this.archive = new GroupArchiveSource(core, requests.reader);
-    this.shipping = new GroupShipping(core, requests.reader, cluster.api, monitor.replicas);
-    this.health = new MemberHealth(core, requests.reader, cluster.api);
+    this.shipping =
+        new GroupShipping(core, requests.reader, cluster.api, monitor.replicas, health.member);
     this.settingWarnings =
         new OverriddenSettingWarnings(
             core.config, core.replicator, core.witness, requests::writeQuorumStatus);
@@ -158,6 +161,7 @@ public final class Group implements AutoCloseable {
           }
         });
     startLeaderTasks();
+    health.start(cluster.statusDetails);
   }
 
   /**
@@ -170,7 +174,8 @@ public final class Group implements AutoCloseable {
     Proposer proposer = core.proposer;
     if (core.witness) {
       resources.add(
-          new WitnessLeadershipTransfer(replicator, core.memberCache::isWitness, leadership));
+          new WitnessLeadershipTransfer(
+              replicator, core.memberCache::isWitness, health.monitor::isHealthy, leadership));
     }
     resources.add(
         new ExpiryProposer(
@@ -331,9 +336,13 @@ public final class Group implements AutoCloseable {
 
   /** Returns the cluster status, collected from all members that respond in time. Blocks. */
   public ClusterStatus clusterStatus() {
+    return clusterStatus(Duration.ofMillis(500));
+  }
+
+  private ClusterStatus clusterStatus(Duration timeout) {
     return cluster
         .api
-        .status(StatusRequest.getDefaultInstance(), RequestContext.internal(Duration.ofMillis(500)))
+        .status(StatusRequest.getDefaultInstance(), RequestContext.internal(timeout))
         .join();
   }
 
@@ -408,16 +417,13 @@ public final class Group implements AutoCloseable {
     return core.metrics.scrape();
   }
 
-  public Optional<String> notLiveReason() {
-    return core.supervisor.unrecoverableReason();
+  public MemberHealth health() {
+    return health.member;
   }
 
-  public Optional<String> notReadyReason() {
-    return health.notReadyReason();
-  }
-
+  /** See {@link MemberHealth#notWritableReason}. */
   public Optional<String> notWritableReason() {
-    return health.notWritableReason();
+    return health.member.notWritableReason(() -> clusterStatus(Duration.ofSeconds(1)));
   }
 
   /** Returns whether the group has a known leader and at least one member besides this node. */

@@ -12,6 +12,7 @@ import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.TopologySource;
 import io.quorate.server.config.NodeSettings;
 import io.quorate.server.config.RequestSettings;
+import io.quorate.server.health.MemberHealth;
 import io.quorate.server.raft.RetainedLog;
 import io.quorate.server.replication.monitor.ReplicaStatusPublisher;
 import io.quorate.server.request.read.ReadService;
@@ -40,7 +41,8 @@ final class GroupShipping implements Upstream {
       GroupCoreComponents core,
       ReadService reader,
       ClusterApi cluster,
-      ReplicaStatusPublisher replicas) {
+      ReplicaStatusPublisher replicas,
+      MemberHealth health) {
     this.core = core;
     this.reader = reader;
     this.cluster = cluster;
@@ -49,6 +51,7 @@ final class GroupShipping implements Upstream {
         new GroupTopologySource(
             core.replicator,
             replicas,
+            health,
             mirrors,
             core.config.get(NodeSettings.REGION),
             core.config.get(RequestSettings.READ_WEIGHT));

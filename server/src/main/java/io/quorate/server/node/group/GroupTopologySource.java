@@ -3,6 +3,7 @@ package io.quorate.server.node.group;
 import io.quorate.proto.v1.Topology;
 import io.quorate.proto.v1.TopologyNode;
 import io.quorate.server.api.TopologySource;
+import io.quorate.server.health.MemberHealth;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Membership;
@@ -18,6 +19,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 final class GroupTopologySource implements TopologySource {
   private final Consensus replicator;
   private final ReplicaStatusPublisher replicas;
+  private final MemberHealth health;
   private final MirrorTracker mirrors;
   private final String region;
   private final int readWeight;
@@ -33,16 +35,19 @@ final class GroupTopologySource implements TopologySource {
   GroupTopologySource(
       Consensus replicator,
       ReplicaStatusPublisher replicas,
+      MemberHealth health,
       MirrorTracker mirrors,
       String region,
       int readWeight) {
     this.replicator = replicator;
     this.replicas = replicas;
+    this.health = health;
     this.mirrors = mirrors;
     this.region = region;
     this.readWeight = readWeight;
     replicator.onLeadershipChange(() -> listeners.forEach(Runnable::run));
     replicas.onRotationChange(() -> listeners.forEach(Runnable::run));
+    health.monitor().onChange(() -> listeners.forEach(Runnable::run));
     mirrors.onTopologyChange(() -> listeners.forEach(Runnable::run));
   }
 
@@ -77,7 +82,7 @@ final class GroupTopologySource implements TopologySource {
       if (peer.id().equals(replicator.self())) {
         node.setRegion(region)
             .setReadWeight(readWeight)
-            .setServing(node.getServing() && readWeight > 0);
+            .setServing(node.getServing() && readWeight > 0 && !health.shouldBeAvoided());
       }
     }
     return topology.addAllMirrors(mirrors.topology()).build();

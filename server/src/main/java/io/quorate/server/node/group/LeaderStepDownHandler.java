@@ -6,7 +6,6 @@ import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.PeerFrame.KindCase;
 import io.quorate.server.cluster.election.LeadershipTransfer;
 import io.quorate.server.cluster.election.LeadershipTransferTargets;
-import io.quorate.server.cluster.election.SelfFencing;
 import io.quorate.server.cluster.election.StepDownAnnouncements;
 import io.quorate.server.cluster.election.StepDownAnnouncer;
 import io.quorate.server.cluster.election.TransferPreparation;
@@ -15,6 +14,7 @@ import io.quorate.server.config.ElectionSettings;
 import io.quorate.server.config.NodeSettings;
 import io.quorate.server.peer.GrpcPeerStatusClient;
 import io.quorate.server.peer.PeerStatusClient;
+import io.quorate.server.raft.Leadership;
 import java.time.Duration;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -107,13 +107,37 @@ final class LeaderStepDownHandler implements StepDownAnnouncer {
     return true;
   }
 
+  /** Announces that this leader stops without a successor, so that the others elect one at once. */
+  private void resign() {
+    Leadership leadership = core.replicator.leadership();
+    if (leadership.isLeader()) {
+      announce(
+          LeadershipIntent.newBuilder()
+              .setNodeId(core.replicator.self())
+              .setTerm(leadership.term())
+              .setTrigger("stop")
+              .setReason("shutting down")
+              .build());
+    }
+  }
+
+  /** Asks the other followers to replace a faulty leader. Never blocks. */
+  void requestElection(LeadershipIntent fault) {
+    core.failover.onLeaderFault(
+        fault,
+        () -> {
+          intents.add(fault);
+          core.replicator.expectElection();
+        });
+  }
+
   /** Transfers leadership to another voter, or resigns if the transfer times out. */
   void transferBeforeShutdown(Duration timeout) {
     if (core.isLeader() && core.replicator.membership().allVoters().count() > 1) {
       if (transfer.tryStepDown("stop", timeout)) {
         LOG.info("transferred leadership");
       } else {
-        SelfFencing.resign(core.replicator, this, "stop", "shutting down");
+        resign();
         LOG.info("leadership transfer timed out; the other members will hold an election");
       }
     }

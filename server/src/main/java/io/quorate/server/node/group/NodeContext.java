@@ -32,6 +32,7 @@ import java.util.function.Supplier;
  * @param logBytesReceived the number of log bytes that groups which are now closed received
  * @param snapshotsReceived the snapshots received since the node started; kept here because a
  *     resync reopens the group
+ * @param exit ends the process so that it is restarted; does nothing in an embedded node
  */
 public record NodeContext(
     NodeConfig config,
@@ -57,6 +58,7 @@ public record NodeContext(
     LongAdder logBytesReceived,
     SnapshotFetcher.Totals snapshotsReceived,
     BooleanSupplier isWarmingUp,
+    Runnable exit,
     RemovalListener removalListener) {
   /** Is notified once when the cluster reports that it has removed this node. */
   public interface RemovalListener {

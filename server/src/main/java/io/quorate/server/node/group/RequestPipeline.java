@@ -2,6 +2,7 @@ package io.quorate.server.node.group;
 
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.PeerFrame.KindCase;
+import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.ReplicationModeStatus;
 import io.quorate.proto.v1.RequestId;
@@ -15,6 +16,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WriteApi;
 import io.quorate.server.cluster.status.DiskFullPolicy;
 import io.quorate.server.config.RequestSettings;
+import io.quorate.server.health.ReadProbe;
 import io.quorate.server.raft.CommitPolicy;
 import io.quorate.server.raft.LeaderChangeNotifier;
 import io.quorate.server.raft.UnreachablePrimaryAdvice;
@@ -62,6 +64,7 @@ final class RequestPipeline {
   final WatchManager watches;
 
   final WriteService writes;
+  final ReadProbe readProbe;
   private final Embedders embedders;
   private final GroupCoreComponents core;
 
@@ -114,6 +117,11 @@ final class RequestPipeline {
             core.config, source, core.state, indexes, onCorruption, core.metrics, core.resources);
     this.reader = reads.reader();
     this.watches = reads.watches();
+    this.readProbe =
+        new ReadProbe(
+            () -> source.attempt(Consistency.LINEARIZABLE),
+            reader::refresh,
+            core.replicator.minElectionTimeout());
     // A node without data must not serve reads until a full sync or log replication populates it.
     core.onEmptyState(reader::blockReads);
 
@@ -139,9 +147,11 @@ final class RequestPipeline {
           writeQuorumStatus().ifPresent(status::setReplication);
           status.setTentativeAcks(core.replicator.commitPolicy().acknowledgesEarly());
         });
-    core.metrics.proposals(
-        core.proposer::queued,
-        () -> core.replicator.leadership().ready() && writeRejection().isEmpty());
+  }
+
+  /** Returns whether this node is a leader that admits writes. */
+  boolean admitsWrites() {
+    return core.replicator.leadership().ready() && writeRejection().isEmpty();
   }
 
   private List<CompletableFuture<WriteReply>> propose(

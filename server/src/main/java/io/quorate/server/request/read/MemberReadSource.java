@@ -68,7 +68,8 @@ public final class MemberReadSource implements ReadSource {
         : resolver.get(level, deadline);
   }
 
-  private CompletableFuture<ConfirmedReadIndex> attempt(Consistency level) {
+  /** Like {@link #readIndex}, but does not retry if no leader is available. */
+  public CompletableFuture<ConfirmedReadIndex> attempt(Consistency level) {
     if (!consensus.leadership().isLeader()) {
       return remote.get(level);
     }

@@ -30,7 +30,7 @@ final class ReadBarrier {
   private static final Duration CATCH_UP_TIMEOUT = Duration.ofMinutes(1);
 
   /**
-   * The most recent read index that this node has obtained. {@code generation} is a counter that
+   * The most recent read index that this node has applied. {@code generation} is a counter that
    * changes whenever the local database is replaced, so that an index cached before a replacement
    * can be detected.
    */
@@ -147,24 +147,27 @@ final class ReadBarrier {
 
   /** See {@link ReadService#readIndex}. */
   CompletableFuture<ConfirmedReadIndex> readIndex(Consistency level, Deadline deadline) {
-    return source.readIndex(level, deadline).thenApply(this::updateCache);
+    return source.readIndex(level, deadline);
+  }
+
+  /** See {@link ReadService#refresh}. */
+  CompletableFuture<?> refresh(ConfirmedReadIndex point) {
+    return awaitApplied(
+        CompletableFuture.completedFuture(new ReadCondition.Confirmed(point)),
+        Deadline.after(CATCH_UP_TIMEOUT));
   }
 
   private CompletableFuture<ReadCondition> confirmed(Deadline deadline) {
     return awaitApplied(
         source
             .readIndex(Consistency.LINEARIZABLE, deadline)
-            .thenApply(this::updateCache)
             .thenApply(ReadCondition.Confirmed::new),
         deadline);
   }
 
   private CompletableFuture<ReadCondition> leased(Deadline deadline) {
     return awaitApplied(
-        source
-            .readIndex(Consistency.LEASE, deadline)
-            .thenApply(this::updateCache)
-            .thenApply(ReadCondition.Leased::new),
+        source.readIndex(Consistency.LEASE, deadline).thenApply(ReadCondition.Leased::new),
         deadline);
   }
 
@@ -188,7 +191,6 @@ final class ReadBarrier {
     CompletableFuture<ReadCondition> condition =
         source
             .readIndex(level, deadline)
-            .thenApply(this::updateCache)
             .thenApply(
                 point ->
                     strict
@@ -273,7 +275,7 @@ final class ReadBarrier {
           if (!applied.isDone()) {
             applied.orTimeout(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS);
           }
-          return applied.thenApply(_ -> reached);
+          return applied.thenApply(_ -> onApplied(reached));
         });
   }
 
@@ -294,7 +296,17 @@ final class ReadBarrier {
         : -1;
   }
 
-  private ConfirmedReadIndex updateCache(ConfirmedReadIndex point) {
+  private ReadCondition onApplied(ReadCondition condition) {
+    switch (condition) {
+      case ReadCondition.Local _, ReadCondition.AtToken _ -> {}
+      case ReadCondition.Confirmed(ConfirmedReadIndex point) -> updateCache(point);
+      case ReadCondition.Leased(ConfirmedReadIndex point) -> updateCache(point);
+      case ReadCondition.Bounded(ConfirmedReadIndex point, long _) -> updateCache(point);
+    }
+    return condition;
+  }
+
+  private void updateCache(ConfirmedReadIndex point) {
     CachedReadPoint before = cached;
     long generation = state.generation();
     // Concurrent updates may leave the older of two read indexes in the cache. This is safe,
@@ -304,7 +316,6 @@ final class ReadBarrier {
         || point.asOfNanos() - before.point.asOfNanos() > 0) {
       cached = new CachedReadPoint(point, generation);
     }
-    return point;
   }
 
   private @Nullable ConfirmedReadIndex cached() {

@@ -148,6 +148,14 @@ public final class ReadService implements ReadApi, AutoCloseable {
   }
 
   /**
+   * Waits until this node has applied a read index that a quorum has confirmed, and from then on
+   * counts the staleness of its data from that index. Does not block.
+   */
+  public CompletableFuture<?> refresh(ConfirmedReadIndex point) {
+    return barrier.refresh(point);
+  }
+
+  /**
    * Obtains a read index from the leader, for a mirror that follows this node. Does not wait until
    * this node has applied the index.
    *

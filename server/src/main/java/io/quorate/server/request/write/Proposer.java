@@ -1,5 +1,6 @@
 package io.quorate.server.request.write;
 
+import io.quorate.server.concurrent.ThreadProgress;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
@@ -163,6 +164,7 @@ public final class Proposer implements AutoCloseable {
   private final Semaphore leadershipChanges = new Semaphore(0);
   private final Set<Batch> submitted = ConcurrentHashMap.newKeySet();
   private final Thread drainer;
+  private final ThreadProgress.Steps progress = new ThreadProgress.Steps();
   private final BackgroundTask deadlineTask;
   private volatile boolean closed;
 
@@ -411,6 +413,11 @@ public final class Proposer implements AutoCloseable {
     }
   }
 
+  /** Returns the progress of the proposer thread, which takes a step at least every 200 ms. */
+  public ThreadProgress progress() {
+    return progress;
+  }
+
   public int queued() {
     return queue.size();
   }
@@ -418,6 +425,7 @@ public final class Proposer implements AutoCloseable {
   private void drain() {
     try {
       while (!closed) {
+        progress.begin();
         wakeup.drainPermits();
         long idleNanos = pacer.poll() ? POLL_INTERVAL_NANOS : IDLE_NANOS;
         long lingerNanos = priorityQueue.isEmpty() ? lingerNanos() : 0;
@@ -480,6 +488,7 @@ public final class Proposer implements AutoCloseable {
    */
   private void awaitLeaderReady() throws InterruptedException {
     while (consensus.isBecomingLeader() && !isOverdue(consensus.leadership().term())) {
+      progress.begin();
       leadershipChanges.drainPermits();
       if (consensus.isBecomingLeader()) {
         var _ = leadershipChanges.tryAcquire(POLL_INTERVAL_NANOS, TimeUnit.NANOSECONDS);

@@ -1,7 +1,6 @@
 /**
  * Monitors a node's disk resources: free space ({@link
- * io.quorate.server.storage.disk.DiskSpaceMonitor}), stalled or failing writes ({@link
- * io.quorate.server.storage.disk.DiskWatchdog}) and file descriptors ({@link
+ * io.quorate.server.storage.disk.DiskSpaceMonitor}) and file descriptors ({@link
  * io.quorate.server.storage.disk.FileDescriptorBudget}). These classes only detect problems; their
  * listeners decide how the node reacts.
  */

@@ -56,6 +56,22 @@ public final class RoleAssignment {
   }
 
   /**
+   * Makes a follower of the given term start an election without a pre-vote, and returns whether it
+   * did. Ratis' request for this is refused unless the follower has an entry of that term.
+   */
+  public static boolean campaign(RaftServer.Division division, long term) {
+    RaftServerImpl server = (RaftServerImpl) division;
+    synchronized (server) {
+      var info = server.getInfo();
+      boolean follows = info.isAlive() && info.isFollower() && info.getCurrentTerm() == term;
+      if (follows) {
+        server.changeToCandidate(true);
+      }
+      return follows;
+    }
+  }
+
+  /**
    * Makes a leader or a candidate a follower in its current term. The caller must hold the member's
    * lock.
    */

@@ -57,6 +57,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -99,7 +100,7 @@ class ClusterAdminTest {
             new LogEntryVersions(1, () -> 1));
     return new ClusterAdmin(
         raft,
-        new StatusService("c", raft, NodeStatus::getDefaultInstance, probe),
+        new StatusService("c", raft, NodeStatus::getDefaultInstance, probe, Map::of),
         new ActivityService(raft, new FakePeerTransport(), _ -> NodeActivity.getDefaultInstance()),
         new LoadService(
             new LoadTracker("a", Duration.ofSeconds(1), System::nanoTime),

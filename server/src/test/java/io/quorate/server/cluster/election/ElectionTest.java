@@ -19,7 +19,6 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.FakeRegistry;
 import io.quorate.server.cluster.FakeReplicator;
 import io.quorate.server.cluster.failover.ProbeResult;
-import io.quorate.server.cluster.stall.Stall;
 import io.quorate.server.raft.LeaderContacts.Contact;
 import io.quorate.server.raft.LeaderHistory.WonElection;
 import io.quorate.server.raft.Leadership;
@@ -202,7 +201,7 @@ class ElectionTest {
   @ValueSource(longs = {-200, 4})
   void measuresATransferFromItsAnnouncementRatherThanFromTheLastHeartbeat(long heartbeatMs) {
     intents.add(intent("a", 5, "step_down"));
-    long announced = intents.transferAnnouncedNanos(5).orElseThrow();
+    long announced = intents.stoppedServingNanos(5).orElseThrow();
     long ms = 1_000_000;
     signals.won =
         new WonElection(

@@ -1,6 +1,5 @@
 package io.quorate.server.cluster.election;
 
-import io.quorate.server.cluster.stall.Stall;
 import io.quorate.server.raft.LeaderHistory.LeaderTerm;
 import io.quorate.server.raft.LeaderHistory.WonElection;
 import java.util.List;

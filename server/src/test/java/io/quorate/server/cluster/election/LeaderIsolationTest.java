@@ -62,7 +62,7 @@ class LeaderIsolationTest {
   }
 
   private IsolateLeaderReply isolate(IsolateLeaderRequest.Builder request) {
-    var cluster = new StatusService("test", raft, () -> status("a"), probe);
+    var cluster = new StatusService("test", raft, () -> status("a"), probe, Map::of);
     var deadline = Deadline.after(Duration.ofMinutes(1));
     isolation.validate(request.build());
     return isolation.isolate(

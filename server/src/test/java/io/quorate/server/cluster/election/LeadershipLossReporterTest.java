@@ -8,7 +8,6 @@ import io.quorate.proto.internal.v1.TermLeader;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.FakeRegistry;
 import io.quorate.server.cluster.FakeReplicator;
-import io.quorate.server.cluster.stall.Stall;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;

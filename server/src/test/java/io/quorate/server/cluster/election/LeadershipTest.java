@@ -56,6 +56,7 @@ class LeadershipTest {
               states.containsKey(id)
                   ? CompletableFuture.completedFuture(
                       NodeStatus.newBuilder()
+                          .setNodeId(id)
                           .setState(states.get(id))
                           .setPriority(priorities.getOrDefault(id, 100))
                           .setAppliedIndex(raft.matchIndex(id))

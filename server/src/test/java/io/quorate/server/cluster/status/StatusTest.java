@@ -20,6 +20,7 @@ import io.quorate.proto.v1.UnreplicatedWrites;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.FakeReplicator;
+import io.quorate.status.FaultKind;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.Test;
 class StatusTest {
   private final FakeReplicator raft = new FakeReplicator("a").voters("a", "b", "c").lead(5);
   private final Map<String, NodeStatus> nodes = new HashMap<>();
+  private final Map<String, NodeStatus> lastKnown = new HashMap<>();
 
   StatusTest() {
     node("a", "leader", 100);
@@ -80,7 +82,8 @@ class StatusTest {
         (id, timeout) ->
             nodes.containsKey(id)
                 ? CompletableFuture.completedFuture(nodes.get(id))
-                : CompletableFuture.failedFuture(probeFailure));
+                : CompletableFuture.failedFuture(probeFailure),
+        () -> lastKnown);
   }
 
   private ClusterStatus status() {
@@ -104,6 +107,92 @@ class StatusTest {
     nodes.remove("c");
     assertTrue(status().getWritable());
     assertFalse(status().getHealthy());
+  }
+
+  private void fault(String id, FaultKind kind, String peer, String reason) {
+    var fault = kind.fault(reason, Duration.ofSeconds(2)).toBuilder().setPeerId(peer);
+    nodes.put(id, get(id).toBuilder().addFaults(fault).build());
+  }
+
+  @Test
+  void faultyLinksAreAttributedToTheMemberThatHasMostOfThem() {
+    fault("a", FaultKind.PEER_LINK, "c", "no response from c");
+    fault("b", FaultKind.RAFT_LINK, "c", "no Raft connection to c");
+    assertEquals("running", of("a").getState());
+    assertEquals("running", of("b").getState());
+    assertEquals("degraded", of("c").getState());
+    assertEquals(
+        "a has had no response from c; b has had no Raft connection to c", of("c").getReason());
+    assertTrue(status().getWritable());
+    assertFalse(status().getHealthy());
+    assertEquals(0, status().getFailureTolerance());
+    assertTrue(okToStop("c").getOk());
+    assertFalse(okToStop("a").getOk());
+    assertFalse(okToStop("b").getOk());
+  }
+
+  @Test
+  void aVoterThatAnswersOnlyHeartbeatsIsNotCountedOn() {
+    nodes.put(
+        "a",
+        get("a").toBuilder()
+            .clearPeerContacts()
+            .addPeerContacts(PeerContact.newBuilder().setPeerId("b"))
+            .addPeerContacts(PeerContact.newBuilder().setPeerId("c"))
+            .build());
+    nodes.remove("c");
+    fault("a", FaultKind.PEER_LINK, "c", "no response from c");
+    assertEquals(0, status().getFailureTolerance());
+    fault("a", FaultKind.READ, "", "no read");
+    assertEquals(List.of("degraded", "no read"), List.of(of("a").getState(), of("a").getReason()));
+  }
+
+  @Test
+  void aLeaderThatCommitsNothingIsNotWritableAndMayBeStopped() {
+    fault("a", FaultKind.COMMIT, "", "nothing is committed");
+    fault("b", FaultKind.READ, "", "no read");
+    assertEquals("leader a makes no progress: nothing is committed", status().getReason());
+    assertTrue(okToStop("a").getOk());
+    assertFalse(okToStop("b").getOk());
+  }
+
+  @Test
+  void aVoterThatCannotReadIsNotCountedOn() {
+    fault("b", FaultKind.READ, "", "no read");
+    assertEquals("lagging", of("b").getState());
+    assertEquals(0, status().getFailureTolerance());
+    assertEquals("without c, the majority would depend on b: no read", okToStop("c").getReason());
+  }
+
+  @Test
+  void anElectionIsClaimedOnlyIfThereIsACandidate() {
+    node("a", "follower", 100);
+    nodes.put("a", get("a").toBuilder().setLeader("c").build());
+    nodes.put("b", get("b").toBuilder().setLeader("").build());
+    nodes.remove("c");
+    assertEquals("no leader: a follows c, which does not respond to a", status().getReason());
+    node("b", "candidate", 100);
+    assertEquals("no leader: an election is in progress", status().getReason());
+  }
+
+  @Test
+  void anUnreachableMemberKeepsWhatItLastReported() {
+    lastKnown.put(
+        "c",
+        get("c").toBuilder()
+            .setRole("witness")
+            .setVersion("1.0")
+            .setRegion("west")
+            .setState("disk_stalled")
+            .setReason("the disk is slow")
+            .build());
+    nodes.remove("c");
+    NodeStatus c = of("c");
+    assertEquals(
+        List.of("unreachable", "witness", "1.0", "west", 100L),
+        List.of(c.getState(), c.getRole(), c.getVersion(), c.getRegion(), c.getAppliedIndex()));
+    assertEquals(
+        "not responding; its last state was disk_stalled: the disk is slow", c.getReason());
   }
 
   @Test
@@ -291,7 +380,9 @@ class StatusTest {
   @Test
   void isolatedLeaderHasNoMajority() {
     setLastResponseAges(-1, 5000);
-    assertEquals("no majority: 1 of 3 voters reachable; unavailable: b, c", status().getReason());
+    assertEquals(
+        "no majority: 1 of 3 voters can acknowledge writes; unavailable: b, c",
+        status().getReason());
   }
 
   @Test
@@ -300,7 +391,8 @@ class StatusTest {
     nodes.remove("c");
     ClusterStatus status = status();
     assertFalse(status.getWritable());
-    assertEquals("no majority: 1 of 3 voters reachable; unavailable: b, c", status.getReason());
+    assertEquals(
+        "no majority: 1 of 3 voters can acknowledge writes; unavailable: b, c", status.getReason());
     assertEquals(0, status.getFailureTolerance());
   }
 

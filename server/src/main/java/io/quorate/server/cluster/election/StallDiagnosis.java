@@ -1,4 +1,4 @@
-package io.quorate.server.cluster.stall;
+package io.quorate.server.cluster.election;
 
 import io.quorate.server.concurrent.PauseMonitor;
 import io.quorate.server.concurrent.PauseMonitor.ProcessPause;
@@ -6,16 +6,17 @@ import io.quorate.server.concurrent.TimeInterval;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Determines from local measurements why this node lost leadership.
  *
- * <p>The causes are checked in order: disk stall, process pause, then lost connectivity. A node
- * with a stalled disk deliberately stops sending heartbeats, and a pause looks like a network
- * failure from the inside, so time spent paused does not count as lost connectivity.
+ * <p>The causes are checked in order: disk stall, process pause, then lost connectivity. A pause
+ * looks like a network failure from the inside, so time spent paused does not count as lost
+ * connectivity.
  */
-public record StallDiagnosis(PauseMonitor pauses, DiskStallHistory stalls) {
+public record StallDiagnosis(PauseMonitor pauses, Supplier<@Nullable TimeInterval> lastDiskFault) {
   /**
    * Returns the stall that affected this node between the two instants, or empty if none was
    * detected.
@@ -24,8 +25,8 @@ public record StallDiagnosis(PauseMonitor pauses, DiskStallHistory stalls) {
    *     or null if it has not lost contact
    */
   public Optional<Stall> between(long fromNanos, long untilNanos, @Nullable TimeInterval noQuorum) {
-    TimeInterval stall = stalls.between(fromNanos, untilNanos);
-    if (stall != null) {
+    TimeInterval stall = lastDiskFault.get();
+    if (stall != null && stall.overlapNanos(fromNanos, untilNanos) > 0) {
       return Optional.of(
           new Stall(
               "disk_stall", "could not write to its disk for %d ms".formatted(ms(stall.nanos()))));
@@ -63,12 +64,6 @@ public record StallDiagnosis(PauseMonitor pauses, DiskStallHistory stalls) {
         .mapToLong(TimeInterval::startNanos)
         .min()
         .orElse(contactNanos);
-  }
-
-  /** Returns the start of the disk stall that was in progress at a time, or else that time. */
-  public long beforeDiskStall(long nanos) {
-    TimeInterval stall = stalls.between(nanos - 1, nanos);
-    return stall == null ? nanos : stall.startNanos();
   }
 
   private long nanosRunning(TimeInterval period) {

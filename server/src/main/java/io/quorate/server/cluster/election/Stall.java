@@ -1,4 +1,4 @@
-package io.quorate.server.cluster.stall;
+package io.quorate.server.cluster.election;
 
 /**
  * A temporary failure that this node detected in itself, such as a process pause or a stalled disk.

@@ -1,4 +1,4 @@
-package io.quorate.server.cluster.stall;
+package io.quorate.server.cluster.election;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class StallDiagnosisTest {
@@ -18,8 +19,8 @@ class StallDiagnosisTest {
   private long gcMillis;
   private final List<ProcessPause> reported = new ArrayList<>();
   private final PauseMonitor pauses = new PauseMonitor(THRESHOLD, reported::add, 0, () -> gcMillis);
-  private final DiskStallHistory stalls = new DiskStallHistory();
-  private final StallDiagnosis diagnosis = new StallDiagnosis(pauses, stalls);
+  private @Nullable TimeInterval diskFault;
+  private final StallDiagnosis diagnosis = new StallDiagnosis(pauses, () -> diskFault);
 
   private Optional<Stall> between(long fromMs, long untilMs, long noQuorumSinceMs) {
     return diagnosis.between(
@@ -84,11 +85,11 @@ class StallDiagnosisTest {
 
   @Test
   void diskStallTakesPrecedenceOverLostConnectivity() {
-    stalls.began(1000 * MS);
+    diskFault = new TimeInterval(1000 * MS, 2500 * MS);
     assertEquals(
         Optional.of(new Stall("disk_stall", "could not write to its disk for 1500 ms")),
         between(1400, 2500, 1100));
-    stalls.ended(4000 * MS);
+    diskFault = new TimeInterval(1000 * MS, 4000 * MS);
     assertEquals(
         Optional.of(new Stall("disk_stall", "could not write to its disk for 3000 ms")),
         between(1400, 4100, 1100));

@@ -1,4 +1,4 @@
-package io.quorate.server.http;
+package io.quorate.server.health;
 
 import io.quorate.proto.v1.NodeStatus;
 import java.util.Optional;
@@ -15,8 +15,16 @@ public interface NodeHealth {
    */
   Optional<String> notLiveReason();
 
-  /** Returns the reason why this node does not serve reads, or empty if it does. */
+  /**
+   * Returns why a linearizable read on this node would not succeed soon, or empty if it would. A
+   * mirror is ready while it serves reads that are no staler than {@code replication.max_lag}.
+   */
   Optional<String> notReadyReason();
+
+  /** Like {@link #notReadyReason}, but for weaker reads, which a lagging node also serves. */
+  default Optional<String> notServingReason() {
+    return notReadyReason();
+  }
 
   /**
    * Returns the reason why a write sent to this node could not be committed now, such as no

@@ -1,0 +1,30 @@
+package io.quorate.server.health;
+
+import java.time.Duration;
+import java.util.function.LongSupplier;
+
+/**
+ * The time for which a periodic thread has been able to run. It stands still while the process is
+ * paused, so that no work appears overdue after a garbage collection or a suspended machine. Not
+ * thread-safe.
+ */
+final class RunningClock {
+  private final long maxStepNanos;
+  private final LongSupplier nanoTime;
+  private long lastNanos;
+  private long runningNanos;
+
+  RunningClock(Duration interval, LongSupplier nanoTime) {
+    this.maxStepNanos = 2 * interval.toNanos();
+    this.nanoTime = nanoTime;
+    this.lastNanos = nanoTime.getAsLong();
+  }
+
+  /** Returns the running time in nanoseconds. Must be called at least once per interval. */
+  long tick() {
+    long now = nanoTime.getAsLong();
+    runningNanos += Math.min(now - lastNanos, maxStepNanos);
+    lastNanos = now;
+    return runningNanos;
+  }
+}
