@@ -12,8 +12,8 @@ import java.util.OptionalLong;
  * @param revision the revision of the last write. Revisions increase across the whole cluster and
  *     are not reused, even after a restore.
  * @param createRevision the revision of the write that created the key
- * @param ttl the remaining time to live, if the key has one. It is measured from the last log entry
- *     that the node had applied, so it is typically up to one second too long.
+ * @param ttl the remaining time to live, if the key has one, as of the read. In a watch event, it
+ *     is as of the write.
  */
 public record KeyValue(
     Bytes key,

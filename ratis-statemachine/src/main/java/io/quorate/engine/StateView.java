@@ -86,8 +86,11 @@ public final class StateView implements AutoCloseable {
   private final KvCache cache;
   private final long generation;
 
+  /** The cluster time from which the remaining times of keys and leases are measured. */
+  private final long timeMs;
+
   StateView(Snapshot state, StateSummary head, KvCache cache, long generation) {
-    this(state, _ -> {}, state, head, cache, generation);
+    this(state, _ -> {}, state, head, cache, generation, head.timeMs());
   }
 
   private StateView(
@@ -96,7 +99,9 @@ public final class StateView implements AutoCloseable {
       StateReader reader,
       StateSummary head,
       KvCache cache,
-      long generation) {
+      long generation,
+      long timeMs) {
+    this.timeMs = timeMs;
     this.meter = meter;
     this.state = state;
     this.reader = reader;
@@ -110,7 +115,16 @@ public final class StateView implements AutoCloseable {
    * returned view does not have to be closed.
    */
   public StateView metered(ReadMeter other) {
-    return new StateView(state, other, new MeteredReader(state, other), head, cache, generation);
+    return new StateView(
+        state, other, new MeteredReader(state, other), head, cache, generation, timeMs);
+  }
+
+  /**
+   * Returns a view of the same snapshot that measures remaining times from a later cluster time.
+   * Keys and leases whose time has passed are still found. Closing either view closes both.
+   */
+  public StateView asOf(long nowMs) {
+    return new StateView(state, meter, reader, head, cache, generation, Math.max(timeMs, nowMs));
   }
 
   /** Throws {@link io.quorate.store.StateReplacedException} if the engine is closing or closed. */
@@ -216,17 +230,17 @@ public final class StateView implements AutoCloseable {
   private StateView at(UndoLog.Read read, UndoLog undo) {
     return read.revision() == 0
         ? this
-        : new StateView(state, meter, undo.rewind(read), head, cache, generation);
+        : new StateView(state, meter, undo.rewind(read), head, cache, generation, timeMs);
   }
 
   private UndoLog undoLog(List<UndoLog.Read> reads) {
-    return new UndoLog(this, reader, meter, head.timeMs(), reads);
+    return new UndoLog(this, reader, meter, timeMs, reads);
   }
 
   public Optional<KeyValue> get(Bytes key) {
     return reader instanceof PastKeys
-        ? KvQuery.get(reader, head.timeMs(), key)
-        : KvQuery.get(state, head.applied().index(), head.timeMs(), cache, key);
+        ? KvQuery.get(reader, timeMs, key)
+        : KvQuery.get(state, head.applied().index(), timeMs, cache, key);
   }
 
   /**
@@ -236,7 +250,7 @@ public final class StateView implements AutoCloseable {
    * @return the records, in the order of the keys
    */
   public List<Optional<KeyValue>> getAll(List<Bytes> keys) {
-    return KvQuery.getAll(state, head.applied().index(), head.timeMs(), cache, keys);
+    return KvQuery.getAll(state, head.applied().index(), timeMs, cache, keys);
   }
 
   /**
@@ -248,15 +262,14 @@ public final class StateView implements AutoCloseable {
    * @param keysOnly whether to return the records with empty values
    */
   public RangeScanPage scan(Bytes start, Bytes end, int limit, long byteBudget, boolean keysOnly) {
-    return KvQuery.scan(
-        reader, reader::scan, head.timeMs(), start, end, limit, byteBudget, keysOnly);
+    return KvQuery.scan(reader, reader::scan, timeMs, start, end, limit, byteBudget, keysOnly);
   }
 
   /** Returns the last records in a key range, from last to first. Otherwise like {@link #scan}. */
   public RangeScanPage scanDescending(
       Bytes start, Bytes end, int limit, long byteBudget, boolean keysOnly) {
     return KvQuery.scan(
-        reader, reader::scanDescending, head.timeMs(), start, end, limit, byteBudget, keysOnly);
+        reader, reader::scanDescending, timeMs, start, end, limit, byteBudget, keysOnly);
   }
 
   /**
@@ -286,7 +299,7 @@ public final class StateView implements AutoCloseable {
   }
 
   private KeySource keys() {
-    return new KeySource(reader, head.timeMs(), key -> get(key).orElse(null));
+    return new KeySource(reader, timeMs, key -> get(key).orElse(null));
   }
 
   public Optional<LeaseInfo> lease(long leaseId) {
@@ -295,7 +308,7 @@ public final class StateView implements AutoCloseable {
 
   /** Returns a lease, or empty if it does not exist or the requester may not use it. */
   public Optional<LeaseInfo> lease(long leaseId, Requester requester) {
-    return LeaseQuery.get(state, leaseId, requester, head.timeMs());
+    return LeaseQuery.get(state, leaseId, requester, timeMs);
   }
 
   /** Returns a page of leases in unsigned ID order, starting at the given ID. */
@@ -305,7 +318,7 @@ public final class StateView implements AutoCloseable {
 
   /** Returns a page of the leases that the requester may use, like {@link #leases(long, int)}. */
   public List<LeaseInfo> leases(long from, int limit, Requester requester) {
-    return LeaseQuery.list(reader, from, limit, requester, head.timeMs());
+    return LeaseQuery.list(reader, from, limit, requester, timeMs);
   }
 
   /** Returns the first keys that are attached to a lease. */

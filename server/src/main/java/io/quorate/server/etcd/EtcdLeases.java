@@ -127,7 +127,7 @@ final class EtcdLeases {
               return LeaseTimeToLiveResponse.newBuilder()
                   .setHeader(call.header(reply))
                   .setID(request.getID())
-                  // Some time has passed since the last log entry, and etcd rounds down.
+                  // etcd rounds down, and never reports a lease's full TTL.
                   .setTTL(lease.getFound() ? (lease.getRemainingMs() - 1) / 1000 : -1)
                   .setGrantedTTL(lease.getTtlMs() / 1000)
                   .addAllKeys(lease.getAttachedKeysList())

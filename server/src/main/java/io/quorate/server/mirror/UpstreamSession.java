@@ -162,6 +162,7 @@ final class UpstreamSession {
       }
     } else if (response.hasBatch()) {
       onBatch(response.getBatch());
+      state.local().clusterTime().observe(response.getTime());
     } else if (response.hasReadIndex()) {
       onReadIndex(response.getReadIndex());
     }

@@ -338,7 +338,7 @@ public final class TailStream {
   }
 
   private void send(TailResponse.Builder builder) {
-    TailResponse response = builder.build();
+    TailResponse response = builder.setTime(upstream.state().clusterTime().now()).build();
     if (response.getBatch().getEntriesCount() > 0) {
       shipper.onSent(response.getSerializedSize());
     }

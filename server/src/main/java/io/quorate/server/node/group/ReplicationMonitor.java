@@ -1,6 +1,7 @@
 package io.quorate.server.node.group;
 
 import io.quorate.command.TermIndex;
+import io.quorate.proto.internal.v1.ClusterTime;
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.PeerFrame.KindCase;
 import io.quorate.proto.internal.v1.Progress;
@@ -22,7 +23,8 @@ import java.util.function.LongSupplier;
 
 /**
  * Measures replication lag. Each replica reports its progress to the leader, which broadcasts the
- * status of all replicas. Both messages also carry the digests and results of consistency checks.
+ * status of all replicas. Both messages also carry the digests and results of consistency checks,
+ * and the broadcast carries the cluster time.
  */
 final class ReplicationMonitor implements ProgressReporter.Source {
   final ReplicaStatusPublisher replicas;
@@ -58,7 +60,7 @@ final class ReplicationMonitor implements ProgressReporter.Source {
             classifier,
             lagMonitor,
             core.peerConnections,
-            consistencyChecker::result,
+            this::newBroadcast,
             core.memberCache::isWitness,
             () -> core.state.haltReason() != null,
             System::nanoTime);
@@ -152,6 +154,12 @@ final class ReplicationMonitor implements ProgressReporter.Source {
     consistencyChecker.onProgress(report);
   }
 
+  private Replicas.Builder newBroadcast() {
+    ClusterTime time = core.proposer.clusterTime();
+    core.state.clusterTime().observe(time);
+    return Replicas.newBuilder().setConsistency(consistencyChecker.result()).setTime(time);
+  }
+
   private void onReplicaStatuses(String sender, Replicas message) {
     if (core.state.haltReason() != null) {
       // A halted node has left Raft and knows no leader, so it reports to the sender.
@@ -164,6 +172,7 @@ final class ReplicationMonitor implements ProgressReporter.Source {
       return;
     }
     replicas.onBroadcast(message.getReplicasList());
+    core.state.clusterTime().observe(message.getTime());
     consistencyChecker.onLeaderResult(message.getConsistency());
     if (replicas.self().filter(self -> self.getLagMs() != 0).isPresent()) {
       progress.requestResend();

@@ -1,6 +1,5 @@
 package io.quorate.server.replication.monitor;
 
-import io.quorate.proto.internal.v1.ConsistencyVerdict;
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.Replicas;
 import io.quorate.proto.v1.ReplicaStatus;
@@ -46,7 +45,7 @@ public final class ReplicaStatusPublisher implements BackgroundTask.Work {
   private final ReplicaClassifier classifier;
   private final ReplicaLagMonitor lagMonitor;
   private final PeerTransport transport;
-  private final Supplier<ConsistencyVerdict> consistency;
+  private final Supplier<Replicas.Builder> newBroadcast;
   private final Predicate<String> isWitness;
   private final BooleanSupplier isHalted;
   private final LongSupplier nanoTime;
@@ -60,8 +59,7 @@ public final class ReplicaStatusPublisher implements BackgroundTask.Work {
   /**
    * Creates a publisher.
    *
-   * @param consistency supplies the result of the leader's consistency check, which is included in
-   *     each broadcast
+   * @param newBroadcast supplies a broadcast with all fields except the replica statuses
    * @param isWitness tests whether a member is a witness and therefore cannot serve reads
    * @param isHalted tests whether this node has halted
    */
@@ -70,7 +68,7 @@ public final class ReplicaStatusPublisher implements BackgroundTask.Work {
       ReplicaClassifier classifier,
       ReplicaLagMonitor lagMonitor,
       PeerTransport transport,
-      Supplier<ConsistencyVerdict> consistency,
+      Supplier<Replicas.Builder> newBroadcast,
       Predicate<String> isWitness,
       BooleanSupplier isHalted,
       LongSupplier nanoTime) {
@@ -80,7 +78,7 @@ public final class ReplicaStatusPublisher implements BackgroundTask.Work {
     this.classifier = classifier;
     this.lagMonitor = lagMonitor;
     this.transport = transport;
-    this.consistency = consistency;
+    this.newBroadcast = newBroadcast;
     this.nanoTime = nanoTime;
     this.lastBroadcast = new Broadcast(List.of(), nanoTime.getAsLong());
   }
@@ -260,10 +258,7 @@ public final class ReplicaStatusPublisher implements BackgroundTask.Work {
   }
 
   private void broadcast() {
-    var replicas =
-        Replicas.newBuilder()
-            .addAllReplicas(lastBroadcast.replicas())
-            .setConsistency(consistency.get());
+    var replicas = newBroadcast.get().addAllReplicas(lastBroadcast.replicas());
     PeerFrame frame = PeerFrame.newBuilder().setReplicas(replicas).build();
     replicator.otherMemberIds().forEach(id -> transport.sendNotification(id, frame));
   }

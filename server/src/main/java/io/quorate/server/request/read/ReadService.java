@@ -405,7 +405,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
       boolean strict,
       UnaryOperator<StateView> meter) {
     long generation = state.generation();
-    try (ReadViewHandle handle = new ReadViewHandle(state.view(), generation, meter)) {
+    try (ReadViewHandle handle = new ReadViewHandle(state.currentView(), generation, meter)) {
       // The local database may have been reopened at an earlier log index since this read finished
       // waiting. In that case, wait again until the required index has been applied.
       if (handle.view().applied().index() < condition.index() || state.generation() != generation) {

@@ -28,8 +28,8 @@ public final class KeyExpiryProposer implements AutoCloseable {
   private static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(5);
 
   /**
-   * The longest time without a log entry while some key has a time to live. Reads compute the
-   * remaining time from the last entry, and a new leader resumes cluster time from there.
+   * The longest time without a log entry while some key has a time to live. A new leader and a
+   * restore resume cluster time from the last entry, which extends each key's life by this much.
    */
   private static final long MAX_IDLE_MS = 1_000;
 
@@ -68,11 +68,7 @@ public final class KeyExpiryProposer implements AutoCloseable {
   /** Returns the cluster time of the next proposal, or {@code Long.MAX_VALUE} if none is due. */
   private static long dueMs(Engine engine) {
     long expiryMs = engine.nextKeyExpiryMs();
-    // Clients of etcd's API expect the remaining time of a lease to decrease on an idle cluster
-    // too.
-    boolean timesLeases =
-        engine.settings().etcdApi() && engine.nextLeaseExpiryMs() != Long.MAX_VALUE;
-    return expiryMs == Long.MAX_VALUE && !timesLeases
+    return expiryMs == Long.MAX_VALUE
         ? expiryMs
         : Math.min(expiryMs, engine.timeMs() + MAX_IDLE_MS);
   }

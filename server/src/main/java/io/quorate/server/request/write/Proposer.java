@@ -1,12 +1,12 @@
 package io.quorate.server.request.write;
 
-import io.quorate.server.concurrent.ThreadProgress;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Results;
 import io.quorate.proto.WritePriority;
+import io.quorate.proto.internal.v1.ClusterTime;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.PutResult;
@@ -17,6 +17,7 @@ import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.concurrent.ThreadProgress;
 import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.CommittedEntry;
 import io.quorate.server.raft.Consensus;
@@ -174,8 +175,10 @@ public final class Proposer implements AutoCloseable {
    */
   private volatile boolean acknowledgesEarly;
 
-  // The following three fields need no lock, because only the proposer thread accesses them.
-  private long clockTerm = -1;
+  /** The term for which the clock was last started. Only the proposer thread writes it. */
+  private volatile long clockTerm = -1;
+
+  // The following two fields need no lock, because only the proposer thread accesses them.
   private long readyWaitTerm = -1;
   private long readyWaitStartNanos;
 
@@ -399,6 +402,11 @@ public final class Proposer implements AutoCloseable {
    */
   public long clusterTimeMs() {
     return clock.now();
+  }
+
+  /** Returns {@link #clusterTimeMs}, with the term in which it is valid or 0 if there is none. */
+  public ClusterTime clusterTime() {
+    return ClusterTime.newBuilder().setTerm(Math.max(0, clockTerm)).setTimeMs(clock.now()).build();
   }
 
   /** Returns the newest log entry version that all members are known to support. */

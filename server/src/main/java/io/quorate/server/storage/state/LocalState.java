@@ -37,6 +37,7 @@ public final class LocalState implements StateAccess {
 
   private final Executor executor;
   private final LongAdder applyNanos = new LongAdder();
+  private final ClusterTimeEstimate clusterTime = new ClusterTimeEstimate();
   private final Object lock = new Object();
 
   // The following fields are written under the lock and may be read by any thread.
@@ -341,6 +342,15 @@ public final class LocalState implements StateAccess {
             () ->
                 RequestException.unavailable(
                     "this node's state is being opened or replaced; try another node"));
+  }
+
+  @Override
+  public StateView currentView() {
+    return clusterTime.advance(view());
+  }
+
+  public ClusterTimeEstimate clusterTime() {
+    return clusterTime;
   }
 
   @Override

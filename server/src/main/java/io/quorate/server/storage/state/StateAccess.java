@@ -13,6 +13,11 @@ public interface StateAccess {
    */
   StateView view();
 
+  /** Like {@link #view}, but measures remaining times from now instead of from the last entry. */
+  default StateView currentView() {
+    return view();
+  }
+
   TermIndex applied();
 
   TermIndex durable();

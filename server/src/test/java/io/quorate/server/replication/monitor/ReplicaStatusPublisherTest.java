@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.proto.internal.v1.ConsistencyVerdict;
 import io.quorate.proto.internal.v1.Progress;
+import io.quorate.proto.internal.v1.Replicas;
 import io.quorate.proto.v1.ReplicaStatus;
 import io.quorate.proto.v1.UnreplicatedWrites;
 import io.quorate.server.cluster.FakeReplicator;
@@ -35,7 +35,7 @@ class ReplicaStatusPublisherTest {
           CLASSIFIER,
           lagMonitor,
           transport,
-          ConsistencyVerdict::getDefaultInstance,
+          Replicas::newBuilder,
           _ -> false,
           () -> false,
           nanos::get);
@@ -45,7 +45,7 @@ class ReplicaStatusPublisherTest {
           CLASSIFIER,
           newLagMonitor(follower),
           new FakePeerTransport(),
-          ConsistencyVerdict::getDefaultInstance,
+          Replicas::newBuilder,
           _ -> false,
           () -> false,
           nanos::get);
