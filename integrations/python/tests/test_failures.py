@@ -5,6 +5,7 @@ import inspect
 import json
 import queue
 import ssl
+import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
@@ -280,6 +281,17 @@ def test_a_granted_lease_is_not_reported_as_not_applied() -> None:
     with Client(A, transport=script) as client, pytest.raises(quorate.QuorateError) as failure:
         client.with_options(idempotency_key="grant").grant_lease(60)
     assert failure.value.outcome is Outcome.UNKNOWN
+
+
+@pytest.mark.parametrize(("grace_period", "limit"), [(None, 1.8), (1, 1.3)])
+def test_a_lock_is_lost_one_grace_period_early(grace_period: float | None, limit: float) -> None:
+    granted = httpx.Response(201, json={"id": "5", "ttl_ms": 2000, "remaining_ms": 2000})
+    with Client(A, transport=Script(granted, ACQUIRED, FROZEN)) as client:
+        lock = client.lock("job", ttl=2, grace_period=grace_period)
+        start = time.monotonic()
+        assert lock.acquire()
+        assert "not renewed in time" in str(lock.wait_lost(10))
+        assert time.monotonic() - start < limit and not lock.held
 
 
 def test_a_waiter_outlasts_a_full_disk() -> None:

@@ -172,6 +172,8 @@ def test_sends_vectors_in_base64(client: Client, sent: Recorder, vector: Any) ->
         (lambda c: c.get_document("c", 1.0), "document ID must be .* found float"),
         (lambda c: c.delete_documents("c", [True]), "document ID must be .* found bool"),
         (lambda c: c.delete_documents("c", b"ab"), "ids must be .* found bytes"),
+        (lambda c: c.lock("l", grace_period=6), "grace_period must be from 0 to half"),
+        (lambda c: c.election("l", grace_period=-1), "grace_period must be"),
         (lambda c: c.lock("l", on_lost=httpx.AsyncClient.aclose), "on_lost must not be"),
     ],
 )

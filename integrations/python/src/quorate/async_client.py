@@ -197,15 +197,24 @@ class AsyncClient(KeyMethods, DocumentMethods):
         """Deletes a lease and its keys. Raises `NotFoundError` if it does not exist."""
         await self._calls.write(dict, "DELETE", f"/v1/leases/{id:d}")
 
-    def lock(self, name: str, *, ttl: float = 10, on_lost: LossCallback | None = None) -> AsyncLock:
+    def lock(
+        self,
+        name: str,
+        *,
+        ttl: float = 10,
+        grace_period: float | None = None,
+        on_lost: LossCallback | None = None,
+    ) -> AsyncLock:
         """Returns a lock that has not been acquired yet.
 
         Args:
             name: 1 to 1,024 bytes. The user needs read and write permission on the prefix `name/`.
             ttl: The seconds after which the lock is released if its holder stops responding.
+            grace_period: If renewals fail, the lock counts as lost this many seconds before its
+                lease can expire. At most half of `ttl`; the default is a fifth.
             on_lost: Called once if the lock is lost while it is held.
         """
-        return AsyncLock(self._calls, name, ttl, "", on_lost)
+        return AsyncLock(self._calls, name, ttl, grace_period, "", on_lost)
 
     def election(
         self,
@@ -213,10 +222,11 @@ class AsyncClient(KeyMethods, DocumentMethods):
         value: str | bytes = "",
         *,
         ttl: float = 10,
+        grace_period: float | None = None,
         on_lost: LossCallback | None = None,
     ) -> AsyncElection:
         """Returns an election, in which this client publishes `value` if it wins. See `lock`."""
-        return AsyncElection(self._calls, name, ttl, value, on_lost)
+        return AsyncElection(self._calls, name, ttl, grace_period, value, on_lost)
 
     async def status(self) -> dict[str, Any]:
         """Returns the status of the cluster and its nodes, as `GET /v1/cluster` does."""

@@ -36,23 +36,27 @@ class AsyncLease:
     Leaving an `async with` block revokes the lease.
     """
 
-    def __init__(self, calls: Calls, info: LeaseInfo, sent: float) -> None:
+    def __init__(self, calls: Calls, info: LeaseInfo, sent: float, grace_period: float = 0) -> None:
         self._calls = replace(calls, idempotency_key=None)
         self._info = info
-        self._deadline = sent + _TRUSTED * info.ttl
+        # How long a renewal is relied on. The grace period comes on top of 1% for clock drift.
+        self._validity = min(_TRUSTED * info.ttl, 0.99 * info.ttl - grace_period)
+        self._deadline = sent + self._validity
         self._loss: str | None = None
         self._ended = asyncio.Event()
         self._on_lost: LossCallback | None = None
         self._renewer: asyncio.Task[None] | None = None
 
     @classmethod
-    async def _grant(cls, calls: Calls, ttl: float, keep_alive: bool) -> Self:
+    async def _grant(
+        cls, calls: Calls, ttl: float, keep_alive: bool, grace_period: float = 0
+    ) -> Self:
         sent = time.monotonic()
         info = await calls.write(
             LeaseInfo._from_json, "POST", "/v1/leases", body={"ttl_ms": millis(ttl)}
         )
-        lease = cls(calls, info, sent)
-        if lease.remaining < ttl / 2 or calls.idempotency_key is not None:
+        lease = cls(calls, info, sent, grace_period)
+        if lease.remaining < lease._validity / 2 or calls.idempotency_key is not None:
             # The grant was slow or may be a replay, so its time says little about the expiry.
             with later_step():
                 await lease.renew()
@@ -127,7 +131,7 @@ class AsyncLease:
         """Sends a renewal, and returns the time until which it guarantees the lease."""
         sent = time.monotonic()
         await self._calls.send(request)
-        return sent + _TRUSTED * self._info.ttl
+        return sent + self._validity
 
     async def _keep_alive(self) -> None:
         """Sends an overdue renewal to another node too, and counts every reply, however late."""
@@ -152,7 +156,7 @@ class AsyncLease:
         try:
             while True:
                 pause = min(0.05, self.remaining) if problem else 0
-                await asyncio.sleep(max(pause, self.remaining - ttl * 0.6))
+                await asyncio.sleep(max(pause, self.remaining - self._validity * 2 / 3))
                 if self.remaining == 0:
                     break
                 request = self._renewal(min(ttl, _MAX_RENEWAL_TIME), slow=True)

@@ -38,23 +38,34 @@ class AsyncLock:
     """A lock that is granted in the order of the requests. It is not reentrant.
 
     While the lock is held, a background task renews its lease and watches its key. The lock is
-    reported lost if the key is removed, and by the local clock before the lease can have expired.
-    A holder can be paused at any time, so the protected resource must check `fencing_token`, or
-    the protected transaction must include `guard`.
+    reported lost if the key is removed, and by the local clock one grace period before the lease
+    can expire. A holder can be paused at any time, so the protected resource must check
+    `fencing_token`, or the protected transaction must include `guard`.
 
     `async with` acquires and releases the lock, and raises `LockLostError` at the end of the block
     if the lock was lost. One task at a time may acquire it.
     """
 
     def __init__(
-        self, calls: Calls, name: str, ttl: float, value: str | bytes, on_lost: LossCallback | None
+        self,
+        calls: Calls,
+        name: str,
+        ttl: float,
+        grace_period: float | None,
+        value: str | bytes,
+        on_lost: LossCallback | None,
     ) -> None:
+        if grace_period is not None and not 0 <= grace_period <= ttl / 2:
+            raise ValueError(
+                f"grace_period must be from 0 to half of the ttl of {ttl}; found {grace_period}"
+            )
         # A replaced primary does not know that its successor has granted a lock to the lease.
         self._calls = Calls(calls.transport, calls.timeout, "linearizable", "majority")
         self._keys = KeyMethods(self._calls)
         self._name = name
         self._key = f"{name}/.lock"
         self._ttl = ttl
+        self._grace_period = ttl / 5 if grace_period is None else grace_period
         self._value = value
         self._on_lost = on_lost
         self._lease: AsyncLease | None = None
@@ -162,7 +173,9 @@ class AsyncLock:
                     if lease is None or lease.lost:
                         revoked &= await _abandon(lease)
                         lease = None
-                        lease = await AsyncLease._grant(self._calls, self._ttl, keep_alive=True)
+                        lease = await AsyncLease._grant(
+                            self._calls, self._ttl, keep_alive=True, grace_period=self._grace_period
+                        )
                         started = True
                     wait = max(0, min(_REQUEST_WAIT, deadline - time.monotonic()))
                     token = await self._request(lease, wait)

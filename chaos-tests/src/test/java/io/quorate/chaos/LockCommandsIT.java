@@ -45,7 +45,9 @@ class LockCommandsIT {
         .expect(7);
     assertTrue(Long.parseLong(Files.readString(file).strip()) > before);
     run("lock", "exit", "--no-wait", "--", temp.resolve("missing").toString()).expect(127);
-    run("lock", "exit", "--no-wait", "--", "true").expect(0);
+    run("lock", "exit", "--no-wait", "--ttl=30s", "--grace-period=10s", "--", "true").expect(0);
+    run("lock", "exit", "--grace-period=0s", "--", "true").expect(0);
+    run("lock", "exit", "--grace-period=6s", "--", "true").expect(2);
   }
 
   @Test

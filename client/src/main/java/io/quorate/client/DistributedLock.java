@@ -39,13 +39,13 @@ public interface DistributedLock extends AutoCloseable {
    * Returns whether the lock is still held, as far as this client knows. This method does not
    * contact the cluster.
    *
-   * @return false if the lock has been closed or lost, or if its lease may have expired
+   * @return false if the lock has been closed or lost, or if its lease was not renewed in time
    */
   boolean isHeld();
 
   /**
    * Registers a callback for the loss of the lock. If the cluster is unreachable, the loss is
-   * reported before the lease can expire.
+   * reported one {@linkplain Locks#withGracePeriod grace period} before the lease can expire.
    *
    * <p>The callback runs once, on a thread of the client, and may block or close the lock. It also
    * runs if the lock has already been lost, but not if the lock is closed before it is lost.

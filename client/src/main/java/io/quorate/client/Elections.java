@@ -30,6 +30,13 @@ public interface Elections {
   Elections withTtl(Duration ttl);
 
   /**
+   * Returns a view whose leaders have the given time to stop; see {@link Locks#withGracePeriod}.
+   *
+   * @param gracePeriod from zero to half of this view's time to live
+   */
+  Elections withGracePeriod(Duration gracePeriod);
+
+  /**
    * Waits until this candidate is the leader; see {@link Locks#acquire}.
    *
    * @param value what others read while this candidate leads, at most 4,096 bytes in UTF-8

@@ -31,12 +31,24 @@ import java.util.Optional;
 public interface Locks {
   /**
    * Returns a view whose locks have the given time to live. It determines how long a crashed holder
-   * blocks the lock, and how long an outage a holder survives: between two thirds of the time to
-   * live and all of it. The default is 10 seconds.
+   * blocks the lock, and how long an outage a holder survives: about two thirds of what the
+   * {@linkplain #withGracePeriod grace period} leaves of it. The default is 10 seconds.
    *
    * @param ttl the time to live of each lock's lease, from 1 second to 31 days
+   * @throws IllegalArgumentException if it is less than twice a grace period that was set
    */
   Locks withTtl(Duration ttl);
+
+  /**
+   * Returns a view whose holders have the given time to stop their work. If the lease cannot be
+   * renewed, the lock is {@linkplain DistributedLock#onLost reported lost} this long before the
+   * lease can expire. That is final, even if a renewal succeeds afterward. The default is a fifth
+   * of the time to live.
+   *
+   * @param gracePeriod from zero to half of this view's time to live, so set that first
+   * @throws IllegalArgumentException if the grace period is out of range
+   */
+  Locks withGracePeriod(Duration gracePeriod);
 
   /**
    * Waits until the lock is acquired. Once the cluster has responded, the wait outlasts any outage.

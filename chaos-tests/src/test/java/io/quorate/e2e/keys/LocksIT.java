@@ -258,6 +258,45 @@ class LocksIT {
   }
 
   @Test
+  void aHolderThatIsCutOffIsNotifiedOneGracePeriodEarly() {
+    var cluster = clusters.start(singleNode());
+    try (var holder = QuorateClient.connect(cluster.node("n1").address())) {
+      var lock = holder.locks().withTtl(Duration.ofSeconds(5)).acquire("cut-off");
+      long startNanos = System.nanoTime();
+      var lost = loss(lock);
+      cluster.stop("n1");
+      assertEquals(LockLoss.Reason.EXPIRED, lost.join().reason());
+      var elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+      assertTrue(elapsed.toMillis() < 4500, elapsed::toString);
+      assertFalse(lock.isHeld());
+    }
+  }
+
+  @Test
+  void aLossIsFinalAndTheLockProtectsItsHolderUntilItIsClosed() {
+    var cluster = clusters.start(primaryAndReplica());
+    var primary = cluster.node("n1").client();
+    var elections = primary.elections().withTtl(Duration.ofSeconds(8));
+    assertThrows(
+        IllegalArgumentException.class, () -> elections.withGracePeriod(Duration.ofMillis(4001)));
+    var early = elections.withGracePeriod(Duration.ofSeconds(4));
+    assertThrows(IllegalArgumentException.class, () -> early.withTtl(Duration.ofSeconds(7)));
+    try (var leadership = early.campaign("final", "")) {
+      long startNanos = System.nanoTime();
+      // The primary applies the renewals, but no majority confirms them.
+      cluster.stop("n2");
+      assertEquals(LockLoss.Reason.EXPIRED, loss(leadership).join().reason());
+      var elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+      assertTrue(elapsed.toMillis() < 5000, elapsed::toString);
+      cluster.start("n2");
+      var write = Transaction.when(leadership.guard()).then(Op.put("checkpoint", "x"));
+      assertTrue(primary.kv().withWriteConcern(WriteConcern.ALL).transaction(write).succeeded());
+      assertFalse(leadership.isHeld());
+    }
+    assertEquals(Optional.empty(), primary.elections().leader("final"));
+  }
+
+  @Test
   void aLockIsGrantedAndKeptOnlyWithAMajority() {
     var cluster = clusters.start(primaryAndReplica());
     // The holder must be notified even if the application has blocked its callback executor.

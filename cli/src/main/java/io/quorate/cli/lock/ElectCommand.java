@@ -49,7 +49,12 @@ public final class ElectCommand extends LockHoldingCommand {
     if (proposal == null) return observe(client);
     return hold(
         name,
-        (ttl, wait) -> client.elections().withTtl(ttl).tryCampaign(name, proposal, wait),
+        (ttl, wait) ->
+            client
+                .elections()
+                .withTtl(ttl)
+                .withGracePeriod(gracePeriod())
+                .tryCampaign(name, proposal, wait),
         (lock, lost, signals) -> {
           print(Optional.of(new LockHolder(proposal, lock.fencingToken(), lock.leaseId())));
           return awaitSignal(lost, signals);

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -38,6 +39,8 @@ import picocli.CommandLine.Parameters;
       "  quorate lock locks/report --no-wait -- make report"
     })
 public final class LockCommand extends LockHoldingCommand {
+  private static final Duration DEFAULT_KILL_AFTER = Duration.ofSeconds(2);
+
   /** The exit code with which shells report a command that cannot be run. */
   private static final int CANNOT_RUN = 127;
 
@@ -56,8 +59,10 @@ public final class LockCommand extends LockHoldingCommand {
       names = "--kill-after",
       paramLabel = "DURATION",
       converter = DurationConverter.class,
-      description = "Time between SIGTERM and SIGKILL when stopping COMMAND (default: 2s).")
-  private Duration killAfter = Duration.ofSeconds(2);
+      description =
+          "Time between SIGTERM and SIGKILL when stopping COMMAND (default: the grace period if"
+              + " renewals have failed, and otherwise 2s).")
+  private @Nullable Duration killAfter;
 
   @Override
   protected int run(QuorateClient client) throws IOException, ExecutionException {
@@ -73,7 +78,8 @@ public final class LockCommand extends LockHoldingCommand {
     requireEncodableArguments();
     return hold(
         name,
-        (ttl, wait) -> client.locks().withTtl(ttl).tryAcquire(name, wait),
+        (ttl, wait) ->
+            client.locks().withTtl(ttl).withGracePeriod(gracePeriod()).tryAcquire(name, wait),
         (lock, lost, signals) -> {
           if (!command.isEmpty()) return runCommand(lock, lost);
           if (output().json()) {
@@ -106,7 +112,9 @@ public final class LockCommand extends LockHoldingCommand {
       var fate = process.isAlive() ? "was stopped" : "had exited with code " + process.exitValue();
       throw lockLost(lost.get().message() + "; the command " + fate);
     } finally {
-      if (process.isAlive()) ProcessTree.stop(process, killAfter);
+      var expired = lost.isDone() && lost.join().reason() == LockLoss.Reason.EXPIRED;
+      var killDelay = expired ? gracePeriod() : DEFAULT_KILL_AFTER;
+      if (process.isAlive()) ProcessTree.stop(process, killAfter == null ? killDelay : killAfter);
     }
   }
 

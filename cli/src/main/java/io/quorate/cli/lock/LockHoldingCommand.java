@@ -31,6 +31,15 @@ abstract class LockHoldingCommand extends ClientCommand {
   private Duration ttl = Duration.ofSeconds(10);
 
   @Option(
+      names = "--grace-period",
+      paramLabel = "DURATION",
+      converter = DurationConverter.OrZero.class,
+      description =
+          "If renewals fail, gives up this long before another process can take over; at most half"
+              + " of --ttl (default: a fifth).")
+  private @Nullable Duration gracePeriod;
+
+  @Option(
       names = "--wait",
       paramLabel = "DURATION",
       converter = DurationConverter.class,
@@ -70,6 +79,10 @@ abstract class LockHoldingCommand extends ClientCommand {
     } catch (InterruptedException | CancelledException e) {
       return ExitCode.FAILED;
     }
+  }
+
+  final Duration gracePeriod() {
+    return gracePeriod == null ? ttl.dividedBy(5) : gracePeriod;
   }
 
   /** Blocks until a signal arrives, which is the normal end, or until the lock is lost. */

@@ -17,6 +17,11 @@ record ElectionsImpl(LockCalls calls) implements Elections {
   }
 
   @Override
+  public Elections withGracePeriod(Duration gracePeriod) {
+    return new ElectionsImpl(calls.withGracePeriod(gracePeriod));
+  }
+
+  @Override
   public Leadership campaign(String name, String value) {
     return tryCampaign(name, value, ChronoUnit.FOREVER.getDuration()).orElseThrow();
   }

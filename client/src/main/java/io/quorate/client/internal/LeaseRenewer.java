@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A renewal is sent every third of the TTL, even if earlier ones are still in progress, and each
  * reply counts. The lease therefore survives a steady delay of almost two thirds of its TTL.
+ *
+ * <p>The lease of a lock is treated as if its TTL were shorter by the grace period.
  */
 final class LeaseRenewer implements LeaseKeepAlive {
   private static final Duration RETRY_DELAY = Duration.ofMillis(200);
@@ -37,6 +39,7 @@ final class LeaseRenewer implements LeaseKeepAlive {
   private final CallOptions callOptions;
   private final CallOptions revokeOptions;
   private final boolean needsMajority;
+  private final Duration gracePeriod;
 
   /** Completes {@link #ended}, and therefore runs the actions that depend on it. */
   private final Executor callbacks;
@@ -58,7 +61,9 @@ final class LeaseRenewer implements LeaseKeepAlive {
       CallOptions callOptions,
       WriteConcern renewalConcern,
       Lease lease,
+      Duration gracePeriod,
       Executor callbacks) {
+    this.gracePeriod = gracePeriod;
     this.context = context;
     this.callbacks = callbacks;
     this.leases = leases;
@@ -123,19 +128,20 @@ final class LeaseRenewer implements LeaseKeepAlive {
           call.history().isEmpty() ? context.calls.members().downReasons() : call.history();
       lastError = attempts.isEmpty() ? lastError : ": " + attempts.get(attempts.size() - 1);
     }
+    var fate = gracePeriod.isZero() ? "may have expired" : "may expire";
     var message =
-        "lease %d was not renewed in time and may have expired%s".formatted(lease.id(), lastError);
+        "lease %d was not renewed in time and %s%s".formatted(lease.id(), fate, lastError);
     var failure = ErrorMapper.exception(ErrorCode.TIMEOUT, Outcome.UNKNOWN, message);
     callbacks.execute(() -> ended.completeExceptionally(failure));
   }
 
   /**
-   * Returns the lease's remaining time in nanoseconds, less 1% to allow for clock drift between
-   * machines.
+   * Returns the lease's remaining time in nanoseconds, less the grace period, and less 1% to allow
+   * for clock drift between machines.
    */
   private long remainingNanos() {
     var current = lease;
-    var safe = current.remaining().toNanos() / 100 * 99;
+    var safe = current.remaining().toNanos() / 100 * 99 - gracePeriod.toNanos();
     return Math.max(0, safe - (System.nanoTime() - current.asOfNanos()));
   }
 
@@ -151,7 +157,7 @@ final class LeaseRenewer implements LeaseKeepAlive {
     if (ended.isDone()) {
       return;
     }
-    scheduleRenewal(lease.ttl().dividedBy(3));
+    scheduleRenewal(lease.ttl().minus(gracePeriod).dividedBy(3));
     var scope = new CallScope(Math.min(lease.ttl().toNanos(), MAX_TIMEOUT.toNanos()));
     inProgress.add(scope);
     var unused =
@@ -181,7 +187,7 @@ final class LeaseRenewer implements LeaseKeepAlive {
   private void onRenewed(Lease renewed) {
     if (!renewed.ttl().equals(lease.ttl())) {
       // The application may have described the lease with another TTL than it has.
-      scheduleRenewal(renewed.ttl().dividedBy(3));
+      scheduleRenewal(renewed.ttl().minus(gracePeriod).dividedBy(3));
     }
     // Replies can arrive in any order.
     if (renewed.asOfNanos() - lastRenewedNanos >= 0) {

@@ -67,7 +67,13 @@ record LeasesImpl(ClientContext context, LeaseCalls leases, CallOptions callOpti
     // unavailable member.
     var renewer =
         new LeaseRenewer(
-            context, leases, callOptions, WriteConcern.DEFAULT, lease, context.loop::runCallback);
+            context,
+            leases,
+            callOptions,
+            WriteConcern.DEFAULT,
+            lease,
+            Duration.ZERO,
+            context.loop::runCallback);
     renewer.start();
     return renewer;
   }

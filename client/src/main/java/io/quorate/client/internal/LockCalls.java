@@ -8,15 +8,32 @@ import io.quorate.client.LockHolder;
 import io.quorate.client.ReadPreference;
 import io.quorate.client.WriteConcern;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The settings and the calls that locks and elections share. Thread-safe.
  *
  * @param ttl the time to live of the leases
+ * @param gracePeriod null for the default, which depends on the time to live
  */
-record LockCalls(ClientContext context, KvCalls kvCalls, CallOptions options, Duration ttl) {
+record LockCalls(
+    ClientContext context,
+    KvCalls kvCalls,
+    CallOptions options,
+    Duration ttl,
+    @Nullable Duration gracePeriod) {
   private static final Duration DEFAULT_TTL = Duration.ofSeconds(10);
+
+  LockCalls {
+    if (gracePeriod != null
+        && (gracePeriod.isNegative() || gracePeriod.compareTo(ttl.dividedBy(2)) > 0)) {
+      throw new IllegalArgumentException(
+          "the grace period must be from 0 to half of the TTL of %d ms; found %d ms"
+              .formatted(ttl.toMillis(), gracePeriod.toMillis()));
+    }
+  }
 
   /** Creates an instance that keeps only the timeout of the client's default options. */
   static LockCalls of(ClientContext context, KvCalls kvCalls, CallOptions defaults) {
@@ -25,7 +42,7 @@ record LockCalls(ClientContext context, KvCalls kvCalls, CallOptions options, Du
             .with(WriteConcern.DEFAULT)
             .with(Consistency.LINEARIZABLE)
             .with(ReadPreference.PRIMARY_PREFERRED);
-    return new LockCalls(context, kvCalls, options, DEFAULT_TTL);
+    return new LockCalls(context, kvCalls, options, DEFAULT_TTL, null);
   }
 
   static String holderKey(String name) {
@@ -33,7 +50,11 @@ record LockCalls(ClientContext context, KvCalls kvCalls, CallOptions options, Du
   }
 
   LockCalls withTtl(Duration other) {
-    return new LockCalls(context, kvCalls, options, other);
+    return new LockCalls(context, kvCalls, options, other, gracePeriod);
+  }
+
+  LockCalls withGracePeriod(Duration other) {
+    return new LockCalls(context, kvCalls, options, ttl, Objects.requireNonNull(other));
   }
 
   Kv kv() {
@@ -53,10 +74,17 @@ record LockCalls(ClientContext context, KvCalls kvCalls, CallOptions options, Du
    * know that its successor has granted a lock to this lease.
    */
   LeaseRenewer keepAlive(Lease lease) {
+    var grace = gracePeriod == null ? ttl.dividedBy(5) : gracePeriod;
     // The loss of a lock must not wait for the callback executor, which the application can block.
     var renewer =
         new LeaseRenewer(
-            context, new LeaseCalls(kvCalls), options, WriteConcern.MAJORITY, lease, Runnable::run);
+            context,
+            new LeaseCalls(kvCalls),
+            options,
+            WriteConcern.MAJORITY,
+            lease,
+            grace,
+            Runnable::run);
     renewer.start();
     return renewer;
   }

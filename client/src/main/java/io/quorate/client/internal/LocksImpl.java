@@ -15,6 +15,11 @@ record LocksImpl(LockCalls calls) implements Locks {
   }
 
   @Override
+  public Locks withGracePeriod(Duration gracePeriod) {
+    return new LocksImpl(calls.withGracePeriod(gracePeriod));
+  }
+
+  @Override
   public DistributedLock acquire(String name) {
     return tryAcquire(name, ChronoUnit.FOREVER.getDuration()).orElseThrow();
   }

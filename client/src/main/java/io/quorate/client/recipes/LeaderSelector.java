@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The task is interrupted if the leadership is lost or the selector is closed. Only after the
  * task has ended does the selector resign, and join the end of the queue again after the delay that
  * {@link Recipe} describes. Two runs of one selector therefore never overlap. After a loss, a task
- * that is slow to stop can overlap with another instance's task, so protect its writes with {@link
- * Leadership#guard} or {@link Leadership#fencingToken}.
+ * that needs longer than the {@linkplain Elections#withGracePeriod grace period} to stop can
+ * overlap with another instance's task, so protect its writes with {@link Leadership#guard} or
+ * {@link Leadership#fencingToken}.
  */
 public final class LeaderSelector extends Recipe {
   /** Does the work of a leader. */
@@ -39,9 +40,10 @@ public final class LeaderSelector extends Recipe {
   /** The leadership of the running task. Cleared only with the lock held. */
   private volatile @Nullable Leadership active;
 
-  private LeaderSelector(QuorateClient client, String name, String value, Duration ttl, Task task) {
+  private LeaderSelector(
+      QuorateClient client, String name, String value, Elections elections, Task task) {
     super(client, "leader selector for " + name);
-    this.elections = client.elections().withTtl(Objects.requireNonNull(ttl, "ttl"));
+    this.elections = elections;
     this.name = Objects.requireNonNull(name, "name");
     this.watches = client.kv().watchPrefix(name + "/");
     this.value = Objects.requireNonNull(value, "value");
@@ -49,7 +51,7 @@ public final class LeaderSelector extends Recipe {
   }
 
   /**
-   * Starts campaigning in the background.
+   * Starts campaigning in the background, with a grace period of a fifth of the time to live.
    *
    * @param name the name of the election, at most 1,024 bytes in UTF-8
    * @param value what others read while this instance leads, at most 4,096 bytes in UTF-8
@@ -59,7 +61,25 @@ public final class LeaderSelector extends Recipe {
    */
   public static LeaderSelector start(
       QuorateClient client, String name, String value, Duration ttl, Task task) {
-    return launch(new LeaderSelector(client, name, value, ttl, task));
+    var elections = client.elections().withTtl(Objects.requireNonNull(ttl, "ttl"));
+    return launch(new LeaderSelector(client, name, value, elections, task));
+  }
+
+  /**
+   * Starts campaigning like {@link #start(QuorateClient, String, String, Duration, Task)}.
+   *
+   * @param gracePeriod how long before the lease can expire the task is interrupted
+   * @throws IllegalArgumentException if the grace period is negative or exceeds half of {@code ttl}
+   */
+  public static LeaderSelector start(
+      QuorateClient client,
+      String name,
+      String value,
+      Duration ttl,
+      Duration gracePeriod,
+      Task task) {
+    var elections = client.elections().withTtl(ttl).withGracePeriod(gracePeriod);
+    return launch(new LeaderSelector(client, name, value, elections, task));
   }
 
   /** {@return whether the task is running and, as far as this client knows, still leads} */
