@@ -25,6 +25,11 @@ test("the Load page names the client behind a key, a watch and a slow request", 
 
     await click("Bytes");
     assert.match(await row("Top keys", "load/hot"), /<b>checkout<\/b>@127\.0\.0\.1.*488\.\d KiB/s);
+    assert.match(await row("Top clients", name), /\d+%/);
+    assert.match(
+      await page.locator(".stat", { hasText: "Bytes" }).innerText(),
+      /\d+% from <b>checkout<\/b>@/,
+    );
     await assertAccessible(page);
     await click("Clients");
     assert.match(await row("Clients", name), new RegExp(`${leader}\\s+1\\s+1\\s+2\\s`));

@@ -27,8 +27,9 @@ import { poll } from "../lib/hooks.js";
 import { html, loadStylesheet } from "../lib/html.js";
 import { navigate } from "../lib/router.js";
 import { fromText, readField, toName } from "./data/bytes.js";
+import { shareColumn } from "./data/share.js";
 
-await loadStylesheet("pages/load.css");
+await Promise.all([loadStylesheet("pages/data/data.css"), loadStylesheet("pages/load.css")]);
 
 const POLL_INTERVAL_MS = 3000;
 const VIEWS = [
@@ -38,11 +39,15 @@ const VIEWS = [
   { value: "watches", label: "Watches", route: "watches", Content: Watches },
 ];
 const micros = (value) => formatDuration(value / 1000);
+/** Execution times have one unit, so that the rows of a table can be compared at a glance. */
+const seconds = (value) => `${(Math.ceil(value / 1000) / 1000).toFixed(3)} s`;
 const FIGURES = [
-  { value: "requests", label: "Requests", format: (load) => formatNumber(load.requests) },
-  { value: "bytes", label: "Bytes", format: (load) => formatBytes(load.bytes) },
-  { value: "time", label: "Execution time", format: (load) => micros(load.execution_micros) },
+  { value: "requests", label: "Requests", field: "requests", format: formatNumber },
+  { value: "refused", label: "Refused", field: "refused", format: formatNumber },
+  { value: "bytes", label: "Bytes", field: "bytes", format: formatBytes },
+  { value: "time", label: "Execution time", field: "execution_micros", format: seconds },
 ];
+const SORTS = FIGURES.filter((it) => it.value !== "refused");
 const RANKINGS = {
   clients: "Client",
   users: "User",
@@ -58,11 +63,11 @@ export default function Load({ params }) {
   const chosen = (options, name) =>
     options.find(({ value }) => value === params.get(name)) ?? options[0];
   const view = chosen(VIEWS, "view");
-  const sort = view.value === "top" ? chosen(FIGURES, "sort").value : undefined;
+  const sort = view.value === "top" ? chosen(SORTS, "sort").value : undefined;
   const show = (name) => (value) => navigate("/load", { [name]: value });
   return html`
     <${PageHeader} title="Load" description="Which clients and data keep the cluster busy.">
-      ${sort && html`<${Segmented} label="Rank by" options=${FIGURES} value=${sort} onChange=${show("sort")} />`}
+      ${sort && html`<${Segmented} label="Rank by" options=${SORTS} value=${sort} onChange=${show("sort")} />`}
       <${Segmented} label="View" options=${VIEWS} value=${view.value} onChange=${show("view")} />
     <//>
     ${cluster.status ? html`<${Report} key=${view.value} view=${view} sort=${sort} />` : html`<${NoStatus} cluster=${cluster} />`}
@@ -122,10 +127,13 @@ const CLIENT = text("Client", (row) => clientName(row.client));
 const NODES = text("Nodes", (row) => row.nodes.join(", "), true);
 const WATCHES = number("Watches", (row) => formatNumber(row.watches));
 
+/** Zero is a dash, because it is meaningless as a lower bound. */
+const figure = (bound, value, format) => (value > 0 ? bound + format(value) : UNKNOWN);
+
 /** Narrow screens show only the figure that is named by `sort`. */
 function figures(sort, bound = "") {
   return FIGURES.map((it) =>
-    number(it.label, (row) => bound + it.format(row.load), it.value !== sort),
+    number(it.label, (row) => figure(bound, row.load[it.field], it.format), it.value !== sort),
   );
 }
 
@@ -143,9 +151,15 @@ function List({ title, columns, rows, empty, ...card }) {
 }
 
 function Top({ report, sort }) {
-  const period = `In the last ${Math.round(report.window_ms / 1000)} s`;
-  const total = (it) =>
-    html`<${Stat} label=${it.label} value=${it.format(report.total)}>${period}<//>`;
+  const ranked = FIGURES.find((it) => it.value === sort).field;
+  function total(it) {
+    const dominant = report.dominant_clients.find((each) => each.figure === it.value);
+    const source =
+      dominant && html`<strong>${dominant.percent}%</strong> from ${clientName(dominant.client)}`;
+    return html`<${Stat} label=${it.label} value=${it.format(report.total[it.field])}
+      >${source}<//
+    >`;
+  }
   function ranking([field, header]) {
     const { entries, estimated } = report[field];
     if (entries.length === 0 && field !== "clients") return null;
@@ -153,8 +167,9 @@ function Top({ report, sort }) {
     const columns = [
       text(header, (row) => (row.target ? targetName(row.target) : clientName(row.client))),
       field !== "clients" && text("Mostly from", (row) => clientName(row.main_client), true),
+      shareColumn((row) => row.load[ranked], report.total[ranked]),
       ...figures(sort, bound),
-      number("Scanned", (row) => bound + formatNumber(row.load.scanned), true),
+      number("Scanned", (row) => figure(bound, row.load.scanned, formatNumber), true),
     ];
     return html`<${List}
       key=${field}
@@ -167,6 +182,7 @@ function Top({ report, sort }) {
     />`;
   }
   return html`
+    <p class="muted">In the last ${Math.round(report.window_ms / 1000)} s</p>
     <div class="grid load-totals">${FIGURES.map(total)}</div>
     ${Object.entries(RANKINGS).map(ranking)}
   `;

@@ -20,6 +20,7 @@ import { href, navigate } from "../lib/router.js";
 import { can, useSession } from "../lib/session.js";
 import { fromEscaped, readField, toName, writeField } from "./data/bytes.js";
 import { LocalCopyBanner, ReadError, useDraft, useRead } from "./data/reads.js";
+import { shareColumn } from "./data/share.js";
 import { grantedPrefixes } from "./keys/access.js";
 
 await loadStylesheet("pages/data/data.css");
@@ -161,17 +162,9 @@ function Sizes({ result: { error, reload }, ...table }) {
 }
 
 function sizeColumns(totalBytes) {
-  const share = (row) => {
-    const width = `${Math.round((100 * row.bytes) / (totalBytes || 1))}%`;
-    return html`
-      <div class="row data-share">
-        ${width}<span class="data-score-bar"><span style=${{ width }} /></span>
-      </div>
-    `;
-  };
   return [
     { header: "Size", numeric: true, cell: (row) => formatBytes(row.bytes) },
-    { header: "Share", numeric: true, optional: true, cell: share },
+    shareColumn((row) => row.bytes, totalBytes),
   ];
 }
 

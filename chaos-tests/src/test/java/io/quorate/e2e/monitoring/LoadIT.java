@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -18,7 +19,9 @@ import io.quorate.client.Document;
 import io.quorate.client.Filter;
 import io.quorate.client.Grant;
 import io.quorate.client.Permission;
+import io.quorate.client.PermissionDeniedException;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.UserLimits;
 import io.quorate.client.Watch;
 import io.quorate.client.WriteConcern;
 import java.net.http.HttpRequest;
@@ -26,6 +29,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -90,6 +94,8 @@ class LoadIT {
                         "top --sort time --limit 50",
                         "orders by status from app 11@.*\\R.*execute .*scanned 30\\d\\d\\R");
                 assertFalse(slow.contains("refunded"), slow);
+                assertPrints(
+                    "top --limit 1", "^Last .*(\n.+)*\napp 11@.*: \\d+% of execution time\n");
               });
       run("collection alter orders --add-index status --wait").expect(0);
 
@@ -200,6 +206,58 @@ class LoadIT {
         }
       }
     }
+  }
+
+  @Test
+  void refusedRequestsCountOnceInEveryApi() throws Exception {
+    var auth = cluster.client().admin().auth();
+    auth.createRole("narrow", List.of(Grant.keys(Permission.READ, "open/")));
+    auth.createUser("denied", List.of("narrow"));
+    auth.createUser("limited", List.of("narrow"));
+    auth.setLimits("limited", new UserLimits(1, 0));
+    String denied = auth.createToken("denied", "").secret();
+    String limited = auth.createToken("limited", "").secret();
+    ClusterNode node = cluster.leader();
+    try (var client = node.clientBuilder().token(denied).clientName("denied-grpc").build()) {
+      for (int i = 0; i < 200; i++) {
+        assertThrows(PermissionDeniedException.class, () -> client.kv().get("k"));
+      }
+    }
+    assertPrints(
+        "top --limit 1000",
+        "^Last .*(\n.+)*\ndenied-grpc@\\S+ \\(denied\\): \\d+% of refused requests\n"
+            + "(?s).*\nCLIENT +REQUESTS +REFUSED .*\ndenied-grpc@\\S+ \\S+ +20\\d +200 ");
+
+    try (var http = cluster.security().newHttpClient()) {
+      for (var token : Map.of("denied", denied, "limited", limited, "unknown", "x").entrySet()) {
+        var apis = Map.of("http", request(node, "/v1/keys/k"), "etcd", etcdRange(node, 0));
+        for (var api : apis.entrySet()) {
+          String name = token.getKey() + "-" + api.getKey();
+          var request =
+              api.getValue()
+                  .header("User-Agent", name)
+                  .header("Authorization", "Bearer " + token.getValue());
+          for (int i = 0; i < 5; i++) {
+            assertTrue(http.send(request.build(), BodyHandlers.discarding()).statusCode() > 400);
+          }
+          if (token.getKey().equals("unknown")) continue;
+          JsonNode list = send(request(node, "/v1/cluster/clients?client=" + name));
+          assertEquals(5, list.at("/clients/0/load/requests").asInt(), name + list);
+          assertEquals(5, list.at("/clients/0/load/refused").asInt(), name + list);
+        }
+      }
+    }
+
+    // Both clients with an invalid token are counted under their host.
+    assertPrints("top --limit 1000", "\n[^@\\s]*127.0.0.1 +\\d+ +10 ");
+
+    // The client repeats a request until the limit admits it.
+    try (var client = node.clientBuilder().token(limited).clientName("limited-grpc").build()) {
+      client.kv().get("open/key");
+      client.kv().get("open/key");
+    }
+    JsonNode list = send(request(node, "/v1/cluster/clients?client=limited-grpc"));
+    assertTrue(list.at("/clients/0/load/refused").asInt() > 0, list::toString);
   }
 
   private HttpRequest.Builder request(ClusterNode node, String path) {

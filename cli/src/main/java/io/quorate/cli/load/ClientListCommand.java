@@ -47,18 +47,20 @@ public abstract class ClientListCommand extends LoadCommand {
 
     private void print(ClientList list) {
       var table =
-          new Table("CLIENT", "NODES", "CONNECTIONS", "WATCHES", "REQUESTS", "BYTES", "TIME");
+          new Table(
+              "CLIENT", "NODES", "CONNECTIONS", "WATCHES", "REQUESTS", "REFUSED", "BYTES", "TIME");
       String bound = bound(list.getEstimated());
       for (ClientInfo client : list.getClientsList()) {
         LoadFigures load = client.getLoad();
         table.row(
             describe(client.getClient()),
             String.join(",", client.getNodesList()),
-            bound + client.getConnections(),
-            bound + client.getWatches(),
-            bound + load.getRequests(),
-            bound + SizeFormat.of(load.getBytes()),
-            bound + millis(load.getExecutionMicros()));
+            figure(bound, client.getConnections(), Long::toString),
+            figure(bound, client.getWatches(), Long::toString),
+            figure(bound, load.getRequests(), Long::toString),
+            figure(bound, load.getRefused(), Long::toString),
+            figure(bound, load.getBytes(), SizeFormat::of),
+            figure(bound, load.getExecutionMicros(), LoadCommand::duration));
       }
       output().text(list.getClientsCount() == 0 ? "No clients.\n" : table.toString());
       printNotes(list.getCoverage(), list.getEstimated(), list.getMore());
@@ -93,7 +95,7 @@ public abstract class ClientListCommand extends LoadCommand {
         table.row(
             describe(group.getClient()),
             bound + group.getWatches(),
-            bound + group.getEvents(),
+            figure(bound, group.getEvents(), Long::toString),
             DurationFormat.of(Duration.ofSeconds(group.getOldestMs() / 1000)),
             String.join(",", group.getNodesList()),
             byTarget ? describe(group.getTarget()) : "");

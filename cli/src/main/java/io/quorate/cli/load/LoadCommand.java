@@ -7,12 +7,15 @@ import io.quorate.cli.data.TsvEscaper;
 import io.quorate.client.Bytes;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.internal.ClientImpl;
+import io.quorate.harness.text.DurationFormat;
 import io.quorate.proto.v1.ClientId;
 import io.quorate.proto.v1.LoadCoverage;
 import io.quorate.proto.v1.LoadTarget;
 import io.quorate.server.api.LoadApi;
+import java.time.Duration;
 import java.util.Locale;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -90,7 +93,14 @@ abstract class LoadCommand extends ClientCommand {
     return estimated ? ">=" : "";
   }
 
-  static String millis(long micros) {
-    return String.format(Locale.ROOT, "%.1fms", micros / 1000.0);
+  /** Formats a figure of a table. Zero is a dash, because it is meaningless as a lower bound. */
+  static String figure(String bound, long value, LongFunction<String> format) {
+    return value == 0 ? "-" : bound + format.apply(value);
+  }
+
+  static String duration(long micros) {
+    return micros < 1_000_000
+        ? String.format(Locale.ROOT, "%.1fms", micros / 1000.0)
+        : DurationFormat.of(Duration.ofMillis(micros / 1000));
   }
 }

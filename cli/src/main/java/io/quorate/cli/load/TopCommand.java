@@ -4,6 +4,7 @@ import io.quorate.cli.output.SizeFormat;
 import io.quorate.client.QuorateClient;
 import io.quorate.harness.text.Table;
 import io.quorate.proto.v1.ClusterGrpc;
+import io.quorate.proto.v1.DominantClient;
 import io.quorate.proto.v1.LoadEntry;
 import io.quorate.proto.v1.LoadFigures;
 import io.quorate.proto.v1.LoadRanking;
@@ -51,13 +52,26 @@ public final class TopCommand extends LoadCommand {
     LoadFigures total = report.getTotal();
     output()
         .line(
-            "Last %ds on %s: requests %d, bytes %s, execution time %s"
+            "Last %ds on %s: requests %d, refused %d, bytes %s, execution time %s"
                 .formatted(
                     Math.round(report.getWindowMs() / 1000.0),
                     String.join(", ", report.getCoverage().getNodesList()),
                     total.getRequests(),
+                    total.getRefused(),
                     SizeFormat.of(total.getBytes()),
-                    millis(total.getExecutionMicros())));
+                    duration(total.getExecutionMicros())));
+    for (DominantClient dominant : report.getDominantClientsList()) {
+      String figure =
+          switch (dominant.getFigure()) {
+            case "refused" -> "refused requests";
+            case "time" -> "execution time";
+            default -> dominant.getFigure();
+          };
+      output()
+          .line(
+              "%s: %d%% of %s"
+                  .formatted(describe(dominant.getClient()), dominant.getPercent(), figure));
+    }
     var rankings = new LinkedHashMap<String, LoadRanking>();
     rankings.put("CLIENT", report.getClients());
     rankings.put("USER", report.getUsers());
@@ -76,16 +90,24 @@ public final class TopCommand extends LoadCommand {
   private void printRanking(String heading, LoadRanking ranking) {
     boolean hasMain = ranking.getEntriesList().stream().anyMatch(LoadEntry::hasMainClient);
     var table =
-        new Table(heading, "REQUESTS", "BYTES", "TIME", "SCANNED", hasMain ? "MOSTLY FROM" : "");
+        new Table(
+            heading,
+            "REQUESTS",
+            "REFUSED",
+            "BYTES",
+            "TIME",
+            "SCANNED",
+            hasMain ? "MOSTLY FROM" : "");
     String bound = bound(ranking.getEstimated());
     for (LoadEntry entry : ranking.getEntriesList()) {
       LoadFigures load = entry.getLoad();
       table.row(
           entry.hasClient() ? describe(entry.getClient()) : name(entry.getTarget()),
-          bound + load.getRequests(),
-          bound + SizeFormat.of(load.getBytes()),
-          bound + millis(load.getExecutionMicros()),
-          bound + load.getScanned(),
+          figure(bound, load.getRequests(), Long::toString),
+          figure(bound, load.getRefused(), Long::toString),
+          figure(bound, load.getBytes(), SizeFormat::of),
+          figure(bound, load.getExecutionMicros(), LoadCommand::duration),
+          figure(bound, load.getScanned(), Long::toString),
           hasMain ? describe(entry.getMainClient()) : "");
     }
     output().text("\n" + table);
@@ -105,7 +127,7 @@ public final class TopCommand extends LoadCommand {
                       TIME.format(
                           Instant.ofEpochMilli(slow.getTimeMs()).atZone(ZoneId.systemDefault())),
                       slow.getNode(),
-                      millis(slow.getDurationMicros()),
+                      duration(slow.getDurationMicros()),
                       slow.getOperation(),
                       slow.hasTarget() ? " on " + describe(slow.getTarget()) : "",
                       slow.getFieldsCount() == 0
@@ -117,7 +139,7 @@ public final class TopCommand extends LoadCommand {
       output()
           .line(
               slow.getPhasesList().stream()
-                  .map(phase -> phase.getPhase() + " " + millis(phase.getMicros()))
+                  .map(phase -> phase.getPhase() + " " + duration(phase.getMicros()))
                   .collect(
                       Collectors.joining(
                           ", ", "          ", scanned == 0 ? "" : "; scanned " + scanned)));

@@ -174,9 +174,9 @@ public final class EtcdServer {
     if (call.ended().isDone()) {
       return;
     }
+    Caller verified = caller;
     try {
       Backend current;
-      Caller verified;
       try {
         current = requireBackend();
         verified = authorizer.authorize(caller, endpoint.rule(), endpoint.action());
@@ -202,6 +202,7 @@ public final class EtcdServer {
       }
       start(endpoint, call, verified, current);
     } catch (RuntimeException e) {
+      authorizer.countIfLimited(verified, e);
       call.fail(e);
     }
   }
@@ -258,6 +259,7 @@ public final class EtcdServer {
       authorizer.countRequest(call.caller());
     } catch (LimitExceededException e) {
       if (!call.method().isStreaming()) {
+        authorizer.countIfLimited(call.caller(), e);
         throw e;
       }
       return AsyncCalls.callOn(

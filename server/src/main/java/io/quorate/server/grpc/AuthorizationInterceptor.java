@@ -182,6 +182,7 @@ record AuthorizationInterceptor(
       }
       slot = NOT_COUNTED.contains(action) ? Authorizer.Registration.NONE : openCall(caller, rule);
     } catch (RequestException e) {
+      authorizer.countIfLimited(caller, e);
       return GroupIdentityInterceptor.reject(call, errors, e);
     }
     var authorized = new AuthorizedCall<>(call, authorizer, errors, caller, rule, slot);

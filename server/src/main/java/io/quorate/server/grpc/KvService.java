@@ -26,6 +26,7 @@ import io.quorate.server.api.WriteApi;
 import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.rpc.CallerInterceptor;
 import io.quorate.server.rpc.GrpcErrorMapper;
+import io.quorate.server.security.Authorizer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -42,16 +43,22 @@ public final class KvService implements NonBlockingService, AutoCloseable {
   private final ReadApi reads;
   private final TopologySource topology;
   private final GrpcErrorMapper errors;
+  private final Authorizer authorizer;
 
   private final Set<KvStream> streams = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
   public KvService(
-      WriteApi writes, ReadApi reads, TopologySource topology, GrpcErrorMapper errors) {
+      WriteApi writes,
+      ReadApi reads,
+      TopologySource topology,
+      GrpcErrorMapper errors,
+      Authorizer authorizer) {
     this.writes = new IdempotencyKeyBinder(writes);
     this.reads = reads;
     this.topology = topology;
     this.errors = errors;
+    this.authorizer = authorizer;
   }
 
   /**
@@ -95,6 +102,7 @@ public final class KvService implements NonBlockingService, AutoCloseable {
             reads,
             topology,
             errors,
+            authorizer,
             streams::remove);
     streams.add(stream);
     stream.open();

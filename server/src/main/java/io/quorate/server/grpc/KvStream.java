@@ -27,6 +27,7 @@ import io.quorate.server.api.WriteApi;
 import io.quorate.server.concurrent.CoalescingSerialTask;
 import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.rpc.GrpcErrorMapper;
+import io.quorate.server.security.Authorizer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -111,6 +112,7 @@ final class KvStream implements StreamObserver<ByteString> {
   private final ReadApi reads;
   private final TopologySource topology;
   private final GrpcErrorMapper errors;
+  private final Authorizer authorizer;
   private final Consumer<KvStream> onClose;
   private final Executor loop;
   private final CoalescingSerialTask task;
@@ -169,6 +171,7 @@ final class KvStream implements StreamObserver<ByteString> {
       ReadApi reads,
       TopologySource topology,
       GrpcErrorMapper errors,
+      Authorizer authorizer,
       Consumer<KvStream> onClose) {
     this.frames = frames;
     this.writes = writes;
@@ -179,6 +182,7 @@ final class KvStream implements StreamObserver<ByteString> {
     this.task = new CoalescingSerialTask(loop, this::step);
     this.topology = topology;
     this.errors = errors;
+    this.authorizer = authorizer;
     this.onClose = onClose;
   }
 
@@ -335,6 +339,7 @@ final class KvStream implements StreamObserver<ByteString> {
           && RequestDecoder.isUrgent(encoded)) {
         admit(encoded, true);
       } else {
+        authorizer.countIfLimited(caller, e);
         enqueueReply(errorReply(RequestDecoder.id(encoded), e), memory);
       }
     }

@@ -81,6 +81,9 @@ final class HttpRequestExchange {
   private final Scheduler scheduler;
   private final Map<String, String> responseHeaders = new ConcurrentHashMap<>();
 
+  /** Whether the request has reached its route's handler. */
+  private volatile boolean handled;
+
   HttpRequestExchange(
       HttpConfig config,
       HttpErrors errors,
@@ -182,13 +185,26 @@ final class HttpRequestExchange {
     Route<?, ?> route = match.route();
     Caller caller = config.access().check(route, caller(), request.getHeaders()::get);
     memory.transferTo(caller.client());
-    if (route.rule() == Rule.AUTHENTICATED) {
-      admitConnection(caller);
+    Authorizer authorizer = config.access().authorizer();
+    Authorizer.Registration slot;
+    try {
+      if (route.rule() == Rule.AUTHENTICATED) {
+        admitConnection(caller);
+      }
+      slot = config.access().admit(route, caller);
+    } catch (RequestException e) {
+      authorizer.countIfLimited(caller, e);
+      throw e;
     }
-    Authorizer.Registration slot = config.access().admit(route, caller);
     CompletableFuture<HttpReply> reply =
         AsyncCalls.call(() -> dispatch(route, match.layout(), match.parameters(), caller, slot))
-            .whenComplete((_, _) -> slot.close());
+            .whenComplete(
+                (_, failure) -> {
+                  slot.close();
+                  if (!handled) {
+                    authorizer.countIfLimited(caller, failure);
+                  }
+                });
     return reply.exceptionallyCompose(failure -> redirectOrFail(route, failure));
   }
 
@@ -284,6 +300,7 @@ final class HttpRequestExchange {
   }
 
   private <Q, A> CompletableFuture<A> handle(Route<Q, A> route, Q fields, ApiCall call) {
+    handled = true;
     Caller caller = call.context().caller();
     Supplier<CompletableFuture<A>> handler = () -> route.handler().handle(fields, call);
     CompletableFuture<A> result =

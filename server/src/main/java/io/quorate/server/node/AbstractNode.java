@@ -104,7 +104,13 @@ public abstract class AbstractNode implements ServerNode, PolicyConfirmation.Api
     AuditLog audit = resources.add(auditFile).log();
     var confirmation = new PolicyConfirmation(config, security, this);
     var authorizer =
-        new Authorizer(policies::current, config, audit, InstantSource.system(), confirmation);
+        new Authorizer(
+            policies::current,
+            config,
+            audit,
+            InstantSource.system(),
+            confirmation,
+            load::addRefused);
     EnforcementLog.start(policies, config.get(SecuritySettings.AUTH_REQUIRED));
     resources.add(authorizer.startRevocationChecks(policies, ticker));
     return authorizer;

@@ -19,9 +19,9 @@ import io.quorate.server.grpc.KvService;
 import io.quorate.server.grpc.LogShippingService;
 import io.quorate.server.grpc.SnapshotService;
 import io.quorate.server.grpc.WatchService;
+import io.quorate.server.health.NodeHealth;
 import io.quorate.server.http.HttpConfig;
 import io.quorate.server.http.HttpServer;
-import io.quorate.server.health.NodeHealth;
 import io.quorate.server.node.group.Group;
 import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.request.lock.LockService;
@@ -144,7 +144,7 @@ public final class NodeServers {
     var overGrpc = new AuthorizedKv(authorizer, api, true);
     var overHttp = new AuthorizedKv(authorizer, api, false);
     var httpApi = new KvApi(overHttp, overHttp, overHttp);
-    var service = new KvService(overGrpc, overGrpc, topology, errors);
+    var service = new KvService(overGrpc, overGrpc, topology, errors, authorizer);
     var locks = new LockService(httpApi, api.watches(), config.lockWaitLimits(), epochOfRevision);
     clients = new ClientServices(service, locks, httpApi);
     node.load.setStreams(

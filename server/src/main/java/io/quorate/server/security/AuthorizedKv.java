@@ -225,6 +225,7 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
     try {
       slot = authorizer.openWatch(access.policy, access.context.caller(), access.identity);
     } catch (RequestException e) {
+      authorizer.countIfLimited(access.context.caller(), e);
       return CompletableFuture.failedFuture(e);
     }
     return api.watches()
@@ -329,6 +330,7 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
         allowed.add(request);
         errors.add(null);
       } catch (RequestException e) {
+        authorizer.countIfLimited(access.context.caller(), e);
         errors.add(authorizer.denied(access.context.caller(), kind.action.apply(request), e));
       }
     }

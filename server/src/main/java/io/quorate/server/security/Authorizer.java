@@ -6,6 +6,7 @@ import io.quorate.proto.v1.WhoAmIReply;
 import io.quorate.server.api.AuthPolicySource;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.Credentials;
+import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.Principal;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.BackgroundTask;
@@ -39,7 +40,8 @@ public final class Authorizer {
           new UserLimiter(0, 0),
           AuditLog.NONE,
           InstantSource.system(),
-          null);
+          null,
+          _ -> {});
 
   /** How often open streams are checked for expired tokens. */
   private static final Duration EXPIRY_INTERVAL = Duration.ofSeconds(1);
@@ -60,6 +62,7 @@ public final class Authorizer {
   private final InstantSource clock;
   private final @Nullable PolicyConfirmation confirmation;
   private final UserLimiter limiter;
+  private final Consumer<Caller> onRefused;
   private final Set<Runnable> streamChecks = ConcurrentHashMap.newKeySet();
   private final LongAdder unauthenticated = new LongAdder();
   private final LongAdder permissionDenied = new LongAdder();
@@ -71,13 +74,15 @@ public final class Authorizer {
    * @param policies supplies the policy as {@link AuthPolicySource#current} does
    * @param clock the wall clock by which tokens expire
    * @param confirmation null if the policy is always current
+   * @param onRefused receives the sender of each request that is denied or refused by a limit
    */
   public Authorizer(
       Supplier<Optional<AuthPolicy>> policies,
       NodeConfig config,
       AuditLog audit,
       InstantSource clock,
-      @Nullable PolicyConfirmation confirmation) {
+      @Nullable PolicyConfirmation confirmation,
+      Consumer<Caller> onRefused) {
     this(
         policies,
         config.get(SecuritySettings.AUTH_REQUIRED),
@@ -86,7 +91,8 @@ public final class Authorizer {
             config.get(SecuritySettings.AUTH_MAX_STREAMS)),
         audit,
         clock,
-        confirmation);
+        confirmation,
+        onRefused);
   }
 
   private Authorizer(
@@ -95,13 +101,15 @@ public final class Authorizer {
       UserLimiter limiter,
       AuditLog audit,
       InstantSource clock,
-      @Nullable PolicyConfirmation confirmation) {
+      @Nullable PolicyConfirmation confirmation,
+      Consumer<Caller> onRefused) {
     this.confirmation = confirmation;
     this.policies = policies;
     this.required = required;
     this.audit = audit;
     this.clock = clock;
     this.limiter = limiter;
+    this.onRefused = onRefused;
   }
 
   /** Starts the task that closes the streams of callers who have lost their access. */
@@ -285,8 +293,19 @@ public final class Authorizer {
     if (code == ErrorCode.UNAUTHENTICATED || code == ErrorCode.PERMISSION_DENIED) {
       (code == ErrorCode.UNAUTHENTICATED ? unauthenticated : permissionDenied).increment();
       audit.denied(caller, action, error.error());
+      // An unknown client could otherwise spread its requests over any number of names.
+      onRefused.accept(code == ErrorCode.UNAUTHENTICATED ? caller.withUserAgent("") : caller);
     }
     return error;
+  }
+
+  /** Counts a request that has failed before it was executed, if a limit was the cause. */
+  public void countIfLimited(Caller caller, @Nullable Throwable failure) {
+    if (failure != null
+        && ExceptionCauses.of(failure) instanceof RequestException e
+        && e.error().getCode() == ErrorCode.OVERLOADED) {
+      onRefused.accept(caller);
+    }
   }
 
   /**
@@ -297,7 +316,10 @@ public final class Authorizer {
    */
   public void deniedAsNonOwner(Caller caller, Enum<?> kind, String resource) {
     String reason = resource + " does not belong to the caller";
-    denied(caller, AuthorizedKv.action(kind), RequestException.permissionDenied(reason));
+    // The request was executed, so it already counts as load.
+    permissionDenied.increment();
+    audit.denied(
+        caller, AuthorizedKv.action(kind), RequestException.permissionDenied(reason).error());
   }
 
   /** Counts and audits a refused node-to-node call. */

@@ -128,7 +128,8 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
             NO_READS,
             (_, _) -> CompletableFuture.failedFuture(new UnsupportedOperationException()));
     KvApi tracked = new LoadTracker("warm-up", Duration.ofDays(1), System::nanoTime).decorate(api);
-    var kv = new KvService(tracked.writes(), NO_READS, new NoTopology(), errors);
+    var kv =
+        new KvService(tracked.writes(), NO_READS, new NoTopology(), errors, Authorizer.DISABLED);
     server.addForPeers(resources.add(kv), verifier);
     resources.add(() -> server.stop(Duration.ZERO));
     server.start();

@@ -8,6 +8,7 @@ import io.quorate.proto.v1.ClientFrame;
 import io.quorate.proto.v1.ServerFrame;
 import io.quorate.server.api.Caller;
 import io.quorate.server.rpc.GrpcErrorMapper;
+import io.quorate.server.security.Authorizer;
 import io.quorate.testing.TestScale;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -61,6 +62,7 @@ class KvStreamRaceTest {
             new FakeReads(),
             topology,
             new GrpcErrorMapper("n1"),
+            Authorizer.DISABLED,
             closed -> {});
     stream.open();
     loop.execute(transport.ready);

@@ -21,6 +21,7 @@ import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.config.ClientLimits;
 import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.rpc.GrpcErrorMapper;
+import io.quorate.server.security.Authorizer;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -49,7 +50,7 @@ final class TestGrpcServer implements AutoCloseable {
 
   TestGrpcServer(ClientLimits connections) {
     grpcServer = PlaintextServers.create(0, MESSAGE_BYTES, connections, errors);
-    kv = new KvService(writes, reads, topology, errors);
+    kv = new KvService(writes, reads, topology, errors, Authorizer.DISABLED);
     grpcServer.add(kv);
     grpcServer.start();
     channel =

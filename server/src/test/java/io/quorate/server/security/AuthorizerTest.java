@@ -73,7 +73,12 @@ class AuthorizerTest {
   private final AuditLog audit = new AuditLog("n1", records::add);
   private final Authorizer authorizer =
       new Authorizer(
-          () -> policy, TestConfigs.DEFAULT, audit, () -> Instant.ofEpochMilli(nowMs), null);
+          () -> policy,
+          TestConfigs.DEFAULT,
+          audit,
+          () -> Instant.ofEpochMilli(nowMs),
+          null,
+          _ -> {});
 
   @Test
   void aRangeMustLieInsideTheUnionOfThePrefixes() {

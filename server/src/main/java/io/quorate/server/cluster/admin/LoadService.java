@@ -65,6 +65,9 @@ public record LoadService(
                   .sorted(Comparator.comparingLong(SlowRequest::getTimeMs).reversed())
                   .limit(limit)
                   .forEachOrdered(slow -> report.addSlowRequests(visible(slow, parts.names)));
+              LoadReports.dominantClients(parts.reports).stream()
+                  .filter(dominant -> parts.names.allows(dominant.getClient()))
+                  .forEachOrdered(report::addDominantClients);
               return report.setCoverage(parts.coverage).build();
             });
   }
@@ -73,6 +76,7 @@ public record LoadService(
       LoadRanking all, Measure measure, int limit, NameFilter names) {
     var ranking = all.toBuilder().clearEntries();
     all.getEntriesList().stream()
+        .filter(it -> measure.of(it.getLoad()) > 0)
         .filter(it -> it.hasClient() ? names.allows(it.getClient()) : names.allows(it.getTarget()))
         .limit(limit)
         .forEachOrdered(ranking::addEntries);

@@ -64,6 +64,7 @@ final class HeavyHitters<K> {
     final Counter bytes = new Counter();
     final Counter nanos = new Counter();
     long scanned;
+    long refused;
     long lastRequest = -1;
 
     Counter of(Measure measure) {
@@ -103,6 +104,7 @@ final class HeavyHitters<K> {
     own.bytes.add(client, cost.bytes());
     own.nanos.add(client, cost.nanos());
     own.scanned += cost.scanned();
+    own.refused += cost.refused();
     if (counters.size() > CAPACITY) {
       evict();
     }
@@ -142,7 +144,9 @@ final class HeavyHitters<K> {
     var ranking = LoadRanking.newBuilder().setEstimated(evicted);
     counters.forEach(
         (name, own) -> {
-          var cost = new Cost(own.requests.total, own.bytes.total, own.nanos.total, own.scanned);
+          var cost =
+              new Cost(
+                  own.requests.total, own.bytes.total, own.nanos.total, own.scanned, own.refused);
           Counter ranked = own.of(measure);
           ranking.addEntries(
               describe

@@ -2,21 +2,26 @@ package io.quorate.server.request.load;
 
 import static java.util.Comparator.comparingLong;
 
+import com.google.common.collect.ImmutableMap;
 import com.google.common.collect.Iterables;
 import io.quorate.proto.v1.ClientId;
 import io.quorate.proto.v1.ClientInfo;
 import io.quorate.proto.v1.ClientList;
+import io.quorate.proto.v1.DominantClient;
 import io.quorate.proto.v1.LoadEntry;
 import io.quorate.proto.v1.LoadFigures;
 import io.quorate.proto.v1.LoadRanking;
 import io.quorate.proto.v1.TopReport;
 import io.quorate.proto.v1.WatchGroup;
 import io.quorate.proto.v1.WatchList;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -24,6 +29,13 @@ import java.util.stream.Stream;
 /** Merges partial reports: first those of a node's intervals, and then those of the nodes. */
 public final class LoadReports {
   static final int MAX_ADDRESSES = 8;
+
+  private static final ImmutableMap<String, ToLongFunction<LoadFigures>> FIGURES =
+      ImmutableMap.of(
+          "requests", LoadFigures::getRequests,
+          "refused", LoadFigures::getRefused,
+          "bytes", LoadFigures::getBytes,
+          "time", LoadFigures::getExecutionMicros);
 
   private LoadReports() {}
 
@@ -40,6 +52,29 @@ public final class LoadReports {
         .setKeys(merged.apply(TopReport::getKeys))
         .setPrefixes(merged.apply(TopReport::getPrefixes))
         .setCollections(merged.apply(TopReport::getCollections));
+  }
+
+  /** Returns the client with the largest share of each figure that is not 0. */
+  public static List<DominantClient> dominantClients(List<TopReport> parts) {
+    LoadFigures total = sum(parts, TopReport::getTotal);
+    var clients = rank(parts.stream().map(TopReport::getClients).toList(), Measure.REQUESTS);
+    List<DominantClient> dominant = new ArrayList<>();
+    FIGURES.forEach(
+        (name, figure) ->
+            clients.getEntriesList().stream()
+                .filter(entry -> figure.applyAsLong(entry.getLoad()) > 0)
+                .max(Comparator.comparing(LoadEntry::getLoad, comparingLong(figure)))
+                .ifPresent(
+                    entry -> {
+                      float amount = figure.applyAsLong(entry.getLoad());
+                      dominant.add(
+                          DominantClient.newBuilder()
+                              .setFigure(name)
+                              .setClient(entry.getClient())
+                              .setPercent(Math.round(100 * amount / figure.applyAsLong(total)))
+                              .build());
+                    }));
+    return dominant;
   }
 
   static LoadRanking rank(List<LoadRanking> parts, Measure measure) {
@@ -153,7 +188,8 @@ public final class LoadReports {
                   load.getRequests(),
                   load.getBytes(),
                   load.getExecutionMicros() * 1000,
-                  load.getScanned()));
+                  load.getScanned(),
+                  load.getRefused()));
     }
     return sum.toProto();
   }

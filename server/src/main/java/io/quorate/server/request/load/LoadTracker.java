@@ -75,6 +75,11 @@ public final class LoadTracker {
     streams = callers;
   }
 
+  /** Counts a request that was refused before it reached the {@linkplain #decorate tracked API}. */
+  public void addRefused(Caller caller) {
+    add(caller.id(), List.of(), Cost.REFUSED, now());
+  }
+
   long now() {
     return nanoTime.getAsLong();
   }
@@ -134,6 +139,8 @@ public final class LoadTracker {
                       .setEstimated(all.getEstimated() || all.getEntriesCount() > limit);
               return ranking.addAllEntries(Iterables.limit(all.getEntriesList(), limit)).build();
             })
+        // No client is cut off, because any of them may dominate another figure.
+        .setClients(LoadReports.rank(parts.stream().map(TopReport::getClients).toList(), measure))
         .setWindowMs(Math.max(1, TimeUnit.NANOSECONDS.toMillis(windowNanos)))
         .addAllSlowRequests(slow.recent())
         .build();

@@ -85,6 +85,24 @@ class LoadTrackerTest {
   }
 
   @Test
+  void findsTheDominantClientsAmongForgedNames() {
+    add(10_000, 1_000_000, "large");
+    var anonymous = new Caller(Caller.Origin.CLIENT, "10.0.0.1:1");
+    for (int i = 0; i < 60_000; i++) {
+      nanos.set(i * Duration.ofMillis(1).toNanos() * 3 / 4);
+      tracker.addRefused(anonymous.withUserAgent(i % 2 == 0 ? "flood" : "forged" + i));
+    }
+    TopReport report = top("requests");
+    assertEquals(60_000, report.getTotal().getRefused());
+    assertTrue(report.getClients().getEntriesCount() <= 6 * HeavyHitters.CAPACITY);
+    assertEquals(
+        List.of("requests flood 50", "refused flood 50", "bytes a 100", "time a 100"),
+        LoadReports.dominantClients(List.of(report)).stream()
+            .map(it -> it.getFigure() + " " + it.getClient().getName() + " " + it.getPercent())
+            .toList());
+  }
+
+  @Test
   void aRequestCountsOnceForEachPrefixAndForOneMinute() {
     add(100, 0, "/app/a:b/" + "x".repeat(4000), "/app/c");
     nanos.set(Duration.ofSeconds(50).toNanos());
