@@ -14,6 +14,8 @@
 
   <properties>
     <maven.build.timestamp.format>yyyy-MM-dd'T'HH:mm:ss.SSSXXX</maven.build.timestamp.format>
+    <!-- Without the JDK's cache, every lookup reaches the tests' name resolver. -->
+    <test.jvm.args>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dsun.net.inetaddr.ttl=0</test.jvm.args>
   </properties>
 
   <dependencies>
@@ -74,6 +76,11 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-test-support</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.tngtech.archunit</groupId>
+      <artifactId>archunit</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -113,6 +113,10 @@
               <shadedPattern>io.quorate.shaded.embedding.</shadedPattern>
             </relocation>
             <relocation>
+              <pattern>io.quorate.net.</pattern>
+              <shadedPattern>io.quorate.shaded.net.</shadedPattern>
+            </relocation>
+            <relocation>
               <pattern>io.quorate.proto.</pattern>
               <shadedPattern>io.quorate.shaded.proto.</shadedPattern>
             </relocation>

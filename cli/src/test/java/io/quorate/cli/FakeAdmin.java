@@ -245,6 +245,11 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
   }
 
   @Override
+  public void localStatus(StatusRequest request, StreamObserver<NodeStatus> reply) {
+    respond(reply, NodeStatus.newBuilder().setId(SERVER.get()).build());
+  }
+
+  @Override
   public void transferLeadership(TransferRequest request, StreamObserver<LeaderChange> reply) {
     if (!request.getTarget().matches("n[123]")) {
       reject(reply, ErrorCode.NOT_FOUND, "there is no voter " + request.getTarget());

@@ -4,16 +4,16 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.net.spi.InetAddressResolver;
 import java.net.spi.InetAddressResolverProvider;
-import java.util.concurrent.CountDownLatch;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
-/**
- * A name resolver that blocks on one host name and delegates all other lookups to the built-in
- * resolver.
- */
+/** A name resolver for which tests supply answers. It delegates other names to the built-in one. */
 public final class HangingNames extends InetAddressResolverProvider {
-  static final String NAME = "hangs.invalid";
-  static final CountDownLatch RELEASED = new CountDownLatch(1);
+  /** The IP address of each name. A lookup blocks until the answer is complete. */
+  static final Map<String, CompletableFuture<String>> ANSWERS = new ConcurrentHashMap<>();
 
   @Override
   public InetAddressResolver get(Configuration configuration) {
@@ -22,15 +22,15 @@ public final class HangingNames extends InetAddressResolverProvider {
       @Override
       public Stream<InetAddress> lookupByName(String host, LookupPolicy policy)
           throws UnknownHostException {
-        if (host.equals(NAME)) {
-          try {
-            RELEASED.await();
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-          }
+        var answer = ANSWERS.get(host);
+        if (answer == null) {
+          return builtin.lookupByName(host, policy);
+        }
+        try {
+          return Stream.of(InetAddress.ofLiteral(answer.join()));
+        } catch (CompletionException e) {
           throw new UnknownHostException(host);
         }
-        return builtin.lookupByName(host, policy);
       }
 
       @Override

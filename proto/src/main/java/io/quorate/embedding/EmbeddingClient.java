@@ -6,6 +6,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.quorate.net.HttpProxy;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -88,6 +89,7 @@ public final class EmbeddingClient {
         .version(HttpClient.Version.HTTP_1_1)
         .followRedirects(HttpClient.Redirect.NEVER)
         .connectTimeout(CONNECT_TIMEOUT)
+        .proxy(HttpProxy.SELECTOR)
         .build();
   }
 
@@ -156,6 +158,7 @@ public final class EmbeddingClient {
         HttpRequest.newBuilder(endpoint)
             .header("Content-Type", "application/json")
             .POST(HttpRequest.BodyPublishers.ofString(body.toString()));
+    HttpProxy.of(endpoint, System.getenv()).ifPresent(proxy -> proxy.authorize(request::setHeader));
     headers.forEach(request::setHeader);
     return request.build();
   }
@@ -270,8 +273,13 @@ public final class EmbeddingClient {
   }
 
   private IOException failure(String problem) {
+    var proxy = HttpProxy.of(endpoint, System.getenv());
+    var route =
+        proxy
+            .map(it -> " (through the proxy" + (quotesResponses ? " " + it : "") + ") ")
+            .orElse(" ");
     return new IOException(
-        (quotesResponses ? "embedder " + endpoint : "the embedder") + " " + problem);
+        (quotesResponses ? "embedder " + endpoint : "the embedder") + route + problem);
   }
 
   private static float[] numbers(JsonArray array) {

@@ -7,11 +7,11 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
 import io.quorate.client.internal.ChannelSecurity;
 import io.quorate.json.Json;
+import io.quorate.net.HostResolver;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -28,10 +28,10 @@ import picocli.CommandLine.Command;
     name = "health",
     description = {
       "Checks whether a node is ready. Exits with 0 if so, and with 3 otherwise.",
-      "A node is ready if a linearizable read on it would succeed soon, as for /readyz. The command does not retry, and needs no credentials unless"
-          + " the node has tls.client_cert_auth. Unlike other commands, it checks every address in"
-          + " --endpoints (default: 127.0.0.1:7400). To check the whole cluster, use `quorate"
-          + " status --check`."
+      "A node is ready if a linearizable read on it would succeed soon, as for /readyz. The command"
+          + " does not retry, and needs no credentials unless the node has tls.client_cert_auth."
+          + " Unlike other commands, it checks every address in --endpoints (default:"
+          + " 127.0.0.1:7400). To check the whole cluster, use `quorate status --check`."
     },
     footer = {"", "Example:", "  quorate health --endpoints n1:7400 --cacert ca.pem"})
 public final class HealthCommand extends Subcommand {
@@ -77,7 +77,7 @@ public final class HealthCommand extends Subcommand {
   private Optional<String> check(HostAndPort address, ChannelSecurity security) {
     var socket = new InetSocketAddress(address.getHost(), address.getPort());
     if (socket.isUnresolved()) return Optional.of("the host name cannot be resolved");
-    var channel = security.configure(NettyChannelBuilder.forAddress(socket)).disableRetry().build();
+    var channel = security.channelTo(address.toString(), new HostResolver()).disableRetry().build();
     try {
       var response =
           HealthGrpc.newBlockingStub(channel)

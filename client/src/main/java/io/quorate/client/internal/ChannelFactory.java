@@ -1,13 +1,14 @@
 package io.quorate.client.internal;
 
 import io.grpc.ManagedChannel;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
+import io.quorate.net.HostResolver;
 import java.net.InetAddress;
 import java.net.URLEncoder;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -38,6 +39,7 @@ final class ChannelFactory {
 
   private final ClientEventLoop loop;
   private final String userAgent;
+  private final HostResolver resolver = new HostResolver();
   private final Set<ManagedChannel> opened = ConcurrentHashMap.newKeySet();
 
   ChannelFactory(ClientEventLoop loop, ChannelSecurity security, String clientName) {
@@ -74,25 +76,22 @@ final class ChannelFactory {
 
   /**
    * Resolves the host name of an address. gRPC would do this itself, but it logs a warning for
-   * every failed attempt. Blocks for as long as the system resolver takes, so it must run on {@link
-   * ClientEventLoop#dnsExecutor}.
+   * every failed attempt. May block for as long as the system resolver takes, so it must run on
+   * {@link ClientEventLoop#dnsExecutor}.
    */
-  static InetAddress resolve(String address) throws UnknownHostException {
-    return InetAddress.getByName(address.substring(0, address.lastIndexOf(':')));
+  List<InetAddress> resolve(String address) throws UnknownHostException {
+    return resolver.resolve(address.substring(0, address.lastIndexOf(':')));
   }
 
   private ManagedChannel build(String address, int connectMs) {
-    // Escape the brackets of an IPv6 address, because they are not valid in a URI path.
-    var path = address.replace("[", "%5B").replace("]", "%5D");
     return security
-        .configure(NettyChannelBuilder.forTarget("dns:///" + path))
+        .channelTo(address, resolver)
         .eventLoopGroup(loop.group())
         .channelType(NioSocketChannel.class)
         .intercept(identity)
         .userAgent(userAgent)
         .directExecutor()
         .offloadExecutor(loop.dnsExecutor())
-        .proxyDetector(target -> null)
         .disableServiceConfigLookUp()
         .disableRetry()
         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, connectMs)

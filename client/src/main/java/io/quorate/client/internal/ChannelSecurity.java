@@ -10,6 +10,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.quorate.client.TlsOptions;
+import io.quorate.net.HostResolver;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
@@ -111,8 +112,11 @@ public final class ChannelSecurity {
         : null;
   }
 
-  /** Applies the TLS options and the token to the builder, and returns it. */
-  public NettyChannelBuilder configure(NettyChannelBuilder channel) {
+  /** Returns a builder for a channel to {@code host:port}, with the TLS options and the token. */
+  public NettyChannelBuilder channelTo(String address, HostResolver resolver) {
+    // Escape the brackets of an IPv6 address, because they are not valid in a URI path.
+    var path = address.replace("[", "%5B").replace("]", "%5D");
+    var channel = resolver.configure(NettyChannelBuilder.forTarget("dns:///" + path));
     if (tls == null) {
       return channel.usePlaintext();
     }

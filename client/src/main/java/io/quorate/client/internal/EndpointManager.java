@@ -226,7 +226,7 @@ final class EndpointManager {
   private void resolve(Endpoint node) {
     String error = "";
     try {
-      var unused = ChannelFactory.resolve(node.address());
+      var unused = channels.resolve(node.address());
       channels.security.refresh();
     } catch (UnknownHostException unknown) {
       error = ChannelFactory.UNRESOLVED_MESSAGE;

@@ -248,7 +248,7 @@ final class UnaryRpcClient {
   }
 
   private void resolve(String address, Duration timeout) {
-    var resolution = new FutureTask<>(() -> ChannelFactory.resolve(address));
+    var resolution = new FutureTask<>(() -> context.channels.resolve(address));
     try {
       context.loop.dnsExecutor().execute(resolution);
     } catch (RejectedExecutionException e) {

@@ -5,6 +5,7 @@ import static com.google.common.collect.Comparators.min;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.TermIndex;
+import io.quorate.net.HttpProxy;
 import io.quorate.proto.v1.BackupStatus;
 import io.quorate.server.api.ExceptionMessages;
 import io.quorate.server.backup.repository.RepositoryLockedException;
@@ -510,12 +511,12 @@ public final class BackupScheduler implements AutoCloseable {
     if (config.get(BackupSettings.PING_URL).isEmpty()) {
       return;
     }
-    try (HttpClient client = HttpClient.newBuilder().connectTimeout(REPORT_TIMEOUT).build()) {
-      HttpRequest request =
-          HttpRequest.newBuilder(URI.create(config.get(BackupSettings.PING_URL)))
-              .timeout(REPORT_TIMEOUT)
-              .build();
-      int status = client.send(request, BodyHandlers.discarding()).statusCode();
+    try (HttpClient client =
+        HttpClient.newBuilder().proxy(HttpProxy.SELECTOR).connectTimeout(REPORT_TIMEOUT).build()) {
+      URI url = URI.create(config.get(BackupSettings.PING_URL));
+      HttpRequest.Builder request = HttpRequest.newBuilder(url).timeout(REPORT_TIMEOUT);
+      HttpProxy.of(url, System.getenv()).ifPresent(proxy -> proxy.authorize(request::setHeader));
+      int status = client.send(request.build(), BodyHandlers.discarding()).statusCode();
       if (status >= 400) {
         LOG.warn("the backup succeeded, but backup.ping_url returned status {}", status);
       }

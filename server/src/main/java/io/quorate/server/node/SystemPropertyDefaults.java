@@ -35,6 +35,8 @@ public final class SystemPropertyDefaults {
     setDefault("networkaddress.cache.ttl", "1");
     setDefault("sun.net.inetaddr.ttl", "1");
     Security.setProperty("networkaddress.cache.negative.ttl", "1");
+    // By default the JDK sends no password to the proxy of an HTTPS URL.
+    setDefault("jdk.http.auth.tunneling.disabledSchemes", "");
     setDefault(GRPC + "allocator.maxOrder", MAX_ORDER_FOR_1_MIB_CHUNKS);
     setDefault(RATIS + "allocator.maxOrder", MAX_ORDER_FOR_1_MIB_CHUNKS);
     // Netty's Flight Recorder events are unused and cost a tenth of the startup time. The copy of

@@ -4,7 +4,9 @@ import io.quorate.server.security.DialFailures;
 import io.quorate.server.security.NodeCertificates;
 import io.quorate.server.security.TlsContextCache;
 import io.quorate.server.security.TransportSecurity;
+import java.net.URI;
 import javax.net.ssl.SSLException;
+import org.apache.ratis.thirdparty.com.google.common.base.Stopwatch;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.Channel;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
@@ -13,7 +15,10 @@ import org.apache.ratis.thirdparty.io.grpc.ForwardingClientCall.SimpleForwarding
 import org.apache.ratis.thirdparty.io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
+import org.apache.ratis.thirdparty.io.grpc.NameResolver;
 import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.grpc.internal.DnsNameResolver;
+import org.apache.ratis.thirdparty.io.grpc.internal.GrpcUtil;
 import org.apache.ratis.thirdparty.io.grpc.netty.GrpcHttp2ConnectionHandler;
 import org.apache.ratis.thirdparty.io.grpc.netty.GrpcSslContexts;
 import org.apache.ratis.thirdparty.io.grpc.netty.InternalNettyChannelBuilder;
@@ -76,9 +81,11 @@ final class RatisTls {
    * Returns a builder for a channel to another node. Depending on the TLS mode, each connection of
    * the channel is plaintext, or uses the certificates that are current when it is opened.
    */
+  @SuppressWarnings("deprecation") // See HostResolver.configure, which this method mirrors.
   NettyChannelBuilder channelTo(String address) {
     NettyChannelBuilder channel =
         NettyChannelBuilder.forTarget(address).intercept(new FailureReporter(address));
+    channel.nameResolverFactory(new ResolverFactory()).proxyDetector(_ -> null);
     if (!security.mode().dialsTls()) {
       return channel.usePlaintext();
     }
@@ -86,6 +93,25 @@ final class RatisTls {
     InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
         channel, () -> new ClientNegotiator(address));
     return channel;
+  }
+
+  private final class ResolverFactory extends NameResolver.Factory {
+    @Override
+    public String getDefaultScheme() {
+      return "dns";
+    }
+
+    @Override
+    public NameResolver newNameResolver(URI target, NameResolver.Args args) {
+      var address = target.getPath().substring(1);
+      var age = Stopwatch.createUnstarted();
+      return new DnsNameResolver(
+          null, address, args, GrpcUtil.SHARED_CHANNEL_EXECUTOR, age, false) {
+        {
+          addressResolver = security.resolver()::resolve;
+        }
+      };
+    }
   }
 
   private final class ClientNegotiator implements ProtocolNegotiator {

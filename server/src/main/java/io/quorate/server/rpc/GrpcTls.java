@@ -84,6 +84,7 @@ public final class GrpcTls {
   NettyChannelBuilder channelTo(String address) {
     NettyChannelBuilder channel =
         NettyChannelBuilder.forTarget(address).intercept(new FailureReporter(address));
+    security.resolver().configure(channel);
     if (!security.mode().dialsTls()) {
       return channel.usePlaintext();
     }

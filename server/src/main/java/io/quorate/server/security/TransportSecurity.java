@@ -3,6 +3,7 @@ package io.quorate.server.security;
 import com.google.common.hash.HashCode;
 import com.google.common.hash.Hashing;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.quorate.net.HostResolver;
 import io.quorate.proto.v1.CertificateStatus;
 import io.quorate.proto.v1.SecurityStatus;
 import io.quorate.server.api.Credentials;
@@ -55,6 +56,7 @@ public final class TransportSecurity {
   private final List<Runnable> pollListeners = new CopyOnWriteArrayList<>();
   private final TrustedConnections connections = new TrustedConnections();
   private final DialFailures dialFailures = new DialFailures();
+  private final HostResolver resolver = new HostResolver();
   private final LongAdder reloadFailures = new LongAdder();
   private volatile @Nullable NodeCertificates certificates;
   private volatile String reloadError = "";
@@ -120,6 +122,11 @@ public final class TransportSecurity {
   /** Returns the record of this node's calls to other nodes that failed because of TLS. */
   public DialFailures dialFailures() {
     return dialFailures;
+  }
+
+  /** Returns the resolver that all of this node's connections to other nodes share. */
+  public HostResolver resolver() {
+    return resolver;
   }
 
   TrustedConnections connections() {

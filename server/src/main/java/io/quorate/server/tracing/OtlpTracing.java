@@ -1,10 +1,12 @@
 package io.quorate.server.tracing;
 
 import io.opentelemetry.exporter.otlp.http.trace.OtlpHttpSpanExporter;
+import io.opentelemetry.sdk.common.export.ProxyOptions;
 import io.opentelemetry.sdk.resources.Resource;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.export.BatchSpanProcessor;
 import io.opentelemetry.sdk.trace.samplers.Sampler;
+import io.quorate.net.HttpProxy;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.config.MonitoringSettings;
 import io.quorate.server.config.NodeConfig;
@@ -37,6 +39,7 @@ final class OtlpTracing implements Tracing {
             OtlpHttpSpanExporter.builder()
                 .setEndpoint(tracesUrl(config.get(MonitoringSettings.TRACING_ENDPOINT)))
                 .setTimeout(EXPORT_TIMEOUT)
+                .setProxy(ProxyOptions.create(HttpProxy.SELECTOR))
                 // Retries would block the export thread for many seconds, also during a shutdown.
                 .setRetryPolicy(null)
                 .build());

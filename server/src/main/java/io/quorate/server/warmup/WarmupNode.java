@@ -94,6 +94,7 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
                 member,
                 member.electionControl(),
                 connections,
+                verifier.security().resolver(),
                 true,
                 () -> new SuccessorRank(member.self(), 0, false, 0),
                 NOPLogger.NOP_LOGGER));

@@ -14,6 +14,8 @@
   <logger name="org.apache.ratis" level="WARN"/>
   <!-- S3 failures are reported through exceptions; warnings would be mixed into the output of backup commands. -->
   <logger name="software.amazon.awssdk" level="ERROR"/>
+  <!-- Its error about a proxy variable can quote the credentials. -->
+  <logger name="software.amazon.awssdk.utils.internal.proxy" level="OFF"/>
   <logger name="org.apache.hc" level="ERROR"/>
   <root level="WARN">
     <appender-ref ref="STDOUT"/>

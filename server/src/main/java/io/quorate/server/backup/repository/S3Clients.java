@@ -1,6 +1,7 @@
 package io.quorate.server.backup.repository;
 
 import com.google.common.base.Throwables;
+import io.quorate.net.HttpProxy;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -33,6 +34,7 @@ import software.amazon.awssdk.core.interceptor.ExecutionAttribute;
 import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
 import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
 import software.amazon.awssdk.http.apache5.Apache5HttpClient;
+import software.amazon.awssdk.http.apache5.ProxyConfiguration;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.retries.DefaultRetryStrategy;
@@ -78,7 +80,7 @@ final class S3Clients {
   /**
    * Returns the client for this process's environment. It is thread-safe and is never closed.
    *
-   * @throws IllegalArgumentException if the endpoint or the CA bundle is invalid
+   * @throws IllegalArgumentException if the endpoint, the proxy or the CA bundle is invalid
    */
   static synchronized S3Client shared() {
     if (shared == null) {
@@ -128,11 +130,17 @@ final class S3Clients {
         setting("region", "AWS_REGION", "AWS_DEFAULT_REGION")
             .map(name -> Region.of(name.value()))
             .orElse(Region.US_EAST_1);
+    Optional<Setting> endpoint = setting("endpoint_url", "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
+    URI url =
+        endpoint
+            .map(S3Clients::uri)
+            .orElseGet(
+                () -> URI.create("https://" + S3Client.serviceMetadata().endpointFor(region)));
     S3ClientBuilder client =
         S3Client.builder()
             .region(region)
             .credentialsProvider(credentials)
-            .httpClientBuilder(http)
+            .httpClientBuilder(http.proxyConfiguration(proxyFor(url)))
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
             .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
@@ -140,19 +148,31 @@ final class S3Clients {
                 all ->
                     all.retryStrategy(retries(attempts))
                         .addExecutionInterceptor(new BeforeAttempt()));
-    Optional<Setting> endpoint = setting("endpoint_url", "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
     if (endpoint.isPresent()) {
-      return client.endpointOverride(uri(endpoint.get())).forcePathStyle(true).build();
+      return client.endpointOverride(url).forcePathStyle(true).build();
     }
     if (environment.containsKey("AWS_ENDPOINT_URL")
         || environment.containsKey("AWS_ENDPOINT_URL_S3")) {
       // The endpoint environment variable is set but empty. The SDK would try to use it as a URL,
       // so set the default endpoint explicitly.
-      return client
-          .endpointOverride(URI.create("https://" + S3Client.serviceMetadata().endpointFor(region)))
-          .build();
+      return client.endpointOverride(url).build();
     }
     return client.crossRegionAccessEnabled(true).build();
+  }
+
+  /** The SDK alone would ignore {@code HTTPS_PROXY}, and use {@code HTTP_PROXY} for all URLs. */
+  private ProxyConfiguration proxyFor(URI endpoint) {
+    var settings = ProxyConfiguration.builder().useEnvironmentVariableValues(false);
+    HttpProxy proxy = HttpProxy.of(endpoint, environment).orElse(null);
+    if (proxy != null) {
+      settings.endpoint(URI.create("http://" + proxy));
+      if (!proxy.credentials().isEmpty()) {
+        String[] login = proxy.credentials().split(":", 2);
+        settings.username(login[0]).password(login.length > 1 ? login[1] : "");
+        settings.preemptiveBasicAuthenticationEnabled(true);
+      }
+    }
+    return settings.build();
   }
 
   /**

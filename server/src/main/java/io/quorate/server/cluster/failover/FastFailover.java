@@ -1,6 +1,7 @@
 package io.quorate.server.cluster.failover;
 
 import io.quorate.command.TermIndex;
+import io.quorate.net.HostResolver;
 import io.quorate.proto.internal.v1.LeaderLost;
 import io.quorate.proto.internal.v1.LeadershipIntent;
 import io.quorate.proto.internal.v1.PeerFrame;
@@ -56,12 +57,15 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
    */
   private record FirstDetection(String leader, long term, boolean resigned) {}
 
-  /** This node's request to replace a faulty leader, and the action to take if a majority agrees. */
+  /**
+   * This node's request to replace a faulty leader, and the action to take if a majority agrees.
+   */
   private record Replacement(LeadershipIntent fault, Runnable onAgreed) {}
 
   private final Consensus replicator;
   private final ElectionControl electionControl;
   private final PeerConnectionManager connections;
+  private final HostResolver resolver;
   private final ScheduledThreadPoolExecutor events = NodeThreads.scheduler("quorate-failover");
 
   // Liveness probes use platform threads. During a failover, the virtual thread scheduler is busy
@@ -89,7 +93,8 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
   private final LeaderSuspicionTracker suspicions = new LeaderSuspicionTracker();
   private final FailoverRateLimiter damper = new FailoverRateLimiter();
   private FirstDetection firstDetection = new FirstDetection("", 0, false);
-  private Replacement replacement = new Replacement(LeadershipIntent.getDefaultInstance(), () -> {});
+  private Replacement replacement =
+      new Replacement(LeadershipIntent.getDefaultInstance(), () -> {});
 
   /**
    * Creates the failure detector and starts listening for peer connection events.
@@ -102,6 +107,7 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
       Consensus replicator,
       ElectionControl electionControl,
       PeerConnectionManager connections,
+      HostResolver resolver,
       boolean enabled,
       Supplier<SuccessorRank> ownRank,
       Logger log) {
@@ -111,6 +117,7 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
     this.replicator = replicator;
     this.electionControl = electionControl;
     this.connections = connections;
+    this.resolver = resolver;
     this.enabled = enabled;
     this.ownRank = ownRank;
     connections.addListener(this);
@@ -134,7 +141,7 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
       return ProbeResult.UNKNOWN;
     }
     try {
-      return ProcessProbe.of(address.get().grpc());
+      return ProcessProbe.of(address.get().grpc(), resolver);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return ProbeResult.UNKNOWN;
@@ -243,7 +250,9 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
    */
   private void onLeaderLost(String peer, boolean resigned) {
     Leadership now = replicator.leadership();
-    if ((!enabled && !isFaulty(peer, now.term())) || !electionControl.canBecomeLeader() || !follows(peer, now)) {
+    if ((!enabled && !isFaulty(peer, now.term()))
+        || !electionControl.canBecomeLeader()
+        || !follows(peer, now)) {
       return;
     }
     if (!firstDetection.leader().equals(peer) || firstDetection.term() != now.term()) {
@@ -287,8 +296,9 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
                   report.getTerm(),
                   new TermIndex(report.getLastTerm(), report.getLastIndex()),
                   report.getResigned()));
-          if (!report.getResigned() && !suspicions.contains(
-              replicator.self(), report.getLeader(), report.getTerm(), System.nanoTime())) {
+          if (!report.getResigned()
+              && !suspicions.contains(
+                  replicator.self(), report.getLeader(), report.getTerm(), System.nanoTime())) {
             // Check the leader's process now, because this node may not have noticed the failure
             // yet.
             probeAsync(report.getLeader());
@@ -339,7 +349,7 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
         || !damper.tryAcquire(leader, term, connections.incarnation(leader), System.nanoTime())) {
       return;
     }
-    boolean started = electionControl.start(leader, term);
+    boolean started = electionControl.start(term);
     // Build the log message only after starting the election, because the first string formatting
     // call in a JVM takes milliseconds.
     String name = replicator.membership().nameOf(leader);

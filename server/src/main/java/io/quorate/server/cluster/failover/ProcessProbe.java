@@ -1,11 +1,13 @@
 package io.quorate.server.cluster.failover;
 
 import com.google.common.net.HostAndPort;
+import io.quorate.net.HostResolver;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NoRouteToHostException;
+import java.net.Proxy;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
@@ -36,15 +38,15 @@ final class ProcessProbe {
   private ProcessProbe() {}
 
   /**
-   * Probes an address. Blocks for up to about 200 ms, plus the time for the DNS lookup.
+   * Probes an address. Blocks for up to about 200 ms, plus the time to resolve its host.
    *
    * @param address the gRPC address as host:port
    */
-  static ProbeResult of(String address) throws InterruptedException {
+  static ProbeResult of(String address, HostResolver resolver) throws InterruptedException {
     HostAndPort hostAndPort = HostAndPort.fromString(address);
     ProbeResult result = ProbeResult.UNKNOWN;
     try {
-      for (InetAddress ip : InetAddress.getAllByName(hostAndPort.getHost())) {
+      for (InetAddress ip : resolver.resolve(hostAndPort.getHost())) {
         result = of(new InetSocketAddress(ip, hostAndPort.getPort()));
         // If the connection was refused, try the host's next IP address, because the peer may
         // listen on only one of them.
@@ -61,7 +63,7 @@ final class ProcessProbe {
   private static ProbeResult of(InetSocketAddress address) throws InterruptedException {
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       boolean connected = false;
-      try (Socket socket = new Socket()) {
+      try (Socket socket = new Socket(Proxy.NO_PROXY)) {
         socket.connect(address, TIMEOUT_MS);
         connected = true;
         socket.setSoTimeout(TIMEOUT_MS);

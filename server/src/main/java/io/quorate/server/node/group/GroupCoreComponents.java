@@ -196,6 +196,7 @@ final class GroupCoreComponents implements Proposer.Source {
                 replicator,
                 replicator.electionControl(),
                 peerConnections,
+                node.security().resolver(),
                 config.get(ElectionSettings.FAST_FAILOVER),
                 this::successorRank,
                 LoggerFactory.getLogger(FastFailover.class)));

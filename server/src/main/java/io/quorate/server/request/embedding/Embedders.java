@@ -91,7 +91,7 @@ public final class Embedders implements AutoCloseable {
         }
       }
       return vectors;
-    } catch (IOException e) {
+    } catch (IOException | IllegalArgumentException e) {
       throw RequestException.of(
           ErrorCode.EMBEDDER_FAILED,
           Outcome.NOT_APPLIED,

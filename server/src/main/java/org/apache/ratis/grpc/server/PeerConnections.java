@@ -83,7 +83,7 @@ public final class PeerConnections {
     if (PrivateField.STUB_POOL.find(client) != null) {
       throw new IllegalStateException("Ratis' stub pool is not supported, because it bypasses TLS");
     }
-    builder.proxyDetector(_ -> null).disableRetry();
+    builder.disableRetry();
     // Stay connected, so that a new leader need not connect. gRPC treats more than 30 days as no
     // timeout.
     builder.idleTimeout(365, TimeUnit.DAYS);

@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.command.TermIndex;
+import io.quorate.net.HostResolver;
 import io.quorate.proto.internal.v1.LeadershipIntent;
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.server.concurrent.Ticker;
@@ -60,7 +61,13 @@ class FastFailoverTest {
       connections = new PeerConnectionManager(group, Dialer.plaintext(), ticker, LOG);
       failover =
           new FastFailover(
-              group, this, connections, enabled, () -> new SuccessorRank(name, 100, false, 0), LOG);
+              group,
+              this,
+              connections,
+              new HostResolver(),
+              enabled,
+              () -> new SuccessorRank(name, 100, false, 0),
+              LOG);
       server =
           new TestPeerServer(group, failover::onLeaderLostReport, failover::onLeadershipIntent);
       nodes.add(this);
@@ -106,12 +113,12 @@ class FastFailoverTest {
     }
 
     @Override
-    public boolean start(String leader, long term) {
+    public boolean start(long term) {
       if (!willing) {
         started.add(group.self() + " cannot");
         return false;
       }
-      started.add(group.self() + " against " + leader + " in " + term);
+      started.add(group.self() + " in " + term);
       group.becomeLeader(term + 1);
       return true;
     }
@@ -177,7 +184,7 @@ class FastFailoverTest {
     leader.close();
 
     await().until(() -> !started.isEmpty());
-    assertEquals(List.of("n3 against n1 in 7"), started);
+    assertEquals(List.of("n3 in 7"), started);
     for (Node observer : List.of(best, behind)) {
       await()
           .untilAsserted(
@@ -202,7 +209,7 @@ class FastFailoverTest {
     leader.close();
 
     await().until(() -> started.size() >= 2);
-    assertEquals(List.of("n3 cannot", "n2 against n1 in 7"), started);
+    assertEquals(List.of("n3 cannot", "n2 in 7"), started);
   }
 
   @Test
@@ -215,7 +222,7 @@ class FastFailoverTest {
     resign(leader);
 
     await().until(() -> !started.isEmpty());
-    assertEquals(List.of("n3 against n1 in 7"), started);
+    assertEquals(List.of("n3 in 7"), started);
   }
 
   @Test
@@ -270,7 +277,7 @@ class FastFailoverTest {
     leader.close();
 
     await().until(() -> !started.isEmpty());
-    assertEquals(List.of("n3 against n1 in 7"), started);
+    assertEquals(List.of("n3 in 7"), started);
   }
 
   @Test
@@ -283,7 +290,7 @@ class FastFailoverTest {
     leader.restart();
 
     await().until(() -> !started.isEmpty());
-    assertEquals(List.of("n3 against n1 in 7"), started);
+    assertEquals(List.of("n3 in 7"), started);
   }
 
   @Test
