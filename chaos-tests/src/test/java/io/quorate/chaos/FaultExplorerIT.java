@@ -1,6 +1,7 @@
 package io.quorate.chaos;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.common.collect.Sets;
 import io.quorate.chaos.explorer.FaultExplorer;
@@ -32,6 +33,13 @@ class FaultExplorerIT {
       })
   void survives(String plan) {
     new FaultExplorer().run(Plan.parse(plan), TestSeed.value());
+  }
+
+  @Test
+  void reachesAnInterruptedRemoval() {
+    var explorer = new FaultExplorer();
+    explorer.run(Plan.parse("consensus interrupt-removal"), TestSeed.value());
+    assertTrue(explorer.rareStates().containsKey(RareState.INTERRUPTED_REMOVAL));
   }
 
   @ParameterizedTest

@@ -55,7 +55,14 @@ class LostMajorityIT {
               survivor.start();
               plan();
               quorate("recover", "apply").expect(5);
-              assertTrue(json("recover", "apply", "--accept-loss").get("done").asBoolean());
+              var recovery = json("recover", "apply", "--accept-loss");
+              assertTrue(recovery.get("done").asBoolean());
+              assertTrue(
+                  recovery
+                      .get("message")
+                      .asText()
+                      .endsWith("Voters after the recovery: " + survivor.name()),
+                  recovery::toString);
               assertEquals("never acknowledged", value("pending"));
               quorate("kv", "put", "taken", "newer").expect(0);
               var verification = quorate("recover", "verify", "-o", "json").expect(3).json();

@@ -103,6 +103,7 @@ final class Operator implements AutoCloseable {
           case FAIL_WRITES -> failWrites(node);
           case ADD -> add();
           case REMOVE -> remove(node);
+          case INTERRUPT_REMOVAL -> interruptRemoval();
           case PURGE -> purge();
           case TRANSFER -> transfer(node == leader ? resolve(Target.FOLLOWER) : node);
           case PROMOTE -> operate(() -> client.replication().promote());
@@ -113,8 +114,12 @@ final class Operator implements AutoCloseable {
           case RESTART -> afterwardCaughtUp(this::restart);
           case REPAIR -> repair();
         };
+    if (!step.overlaps()) awaitEffect(effect);
+  }
+
+  private static void awaitEffect(BooleanSupplier effect) {
     var deadline = System.nanoTime() + STEP_TIMEOUT.toNanos();
-    while (!step.overlaps() && !effect.getAsBoolean() && System.nanoTime() - deadline < 0) {
+    while (!effect.getAsBoolean() && System.nanoTime() - deadline < 0) {
       Await.pause();
     }
   }
@@ -274,6 +279,26 @@ final class Operator implements AutoCloseable {
   private BooleanSupplier remove(ClusterNode target) {
     var node = target == leader ? resolve(Target.FOLLOWER) : target;
     if (!members.contains(node) || !canSpare(node, MIN_MEMBERS + 1)) return skip();
+    return requestRemoval(node);
+  }
+
+  private BooleanSupplier interruptRemoval() {
+    if (members.size() == MIN_MEMBERS) awaitEffect(add());
+    var node = resolve(Target.FOLLOWER);
+    awaitEffect(() -> canSpare(node, MIN_MEMBERS + 1));
+    if (cluster.status().values().stream().filter(NodeStatus::voter).count() <= MIN_MEMBERS
+        || !canSpare(node, MIN_MEMBERS + 1)) {
+      return skip();
+    }
+    members.stream()
+        .filter(other -> other != node && other != leader)
+        .forEach(other -> cluster.network().link(leader.name(), other.name()).drop());
+    var _ = requestRemoval(node);
+    awaitEffect(() -> !cluster.readyLeader().equals(Optional.of(leader)));
+    return kill(leader);
+  }
+
+  private BooleanSupplier requestRemoval(ClusterNode node) {
     journal.line("  %s is removed", node);
     members.remove(node);
     // A node that learns of its removal from a later epoch logs it as an error.

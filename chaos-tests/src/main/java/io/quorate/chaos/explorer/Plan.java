@@ -63,6 +63,8 @@ public record Plan(Topology topology, List<Step> steps) {
     FAIL_WRITES(true),
     ADD(false),
     REMOVE(true),
+    /** Kills the leader while it removes the only one of three or more followers that hears it. */
+    INTERRUPT_REMOVAL(false),
     /** Writes until the leader has purged its log. */
     PURGE(false),
     /** Transfers the leadership, or promotes a replica. */
@@ -122,6 +124,7 @@ public record Plan(Topology topology, List<Step> steps) {
           Action.WIPE,
           Action.WIPE_STATE,
           Action.HALT,
+          Action.INTERRUPT_REMOVAL,
           Action.FAIL_WRITES);
   private static final List<Action> OPERATIONS =
       List.of(

@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** A situation that only faults cause, and in which bugs have been found or are likely. */
 public enum RareState {
@@ -17,6 +18,8 @@ public enum RareState {
   SNAPSHOT,
   /** A node has installed a snapshot, and has learned of other members at the same time. */
   SNAPSHOT_WITH_MEMBERSHIP_CHANGE,
+  /** A node has stopped in a joint configuration that removes or demotes a voter. */
+  INTERRUPTED_REMOVAL,
   /** Two nodes consider themselves the leader, in different terms. */
   TWO_LEADERS,
   /** A node has entered another epoch. */
@@ -46,6 +49,7 @@ public enum RareState {
     private void add(Observation now) {
       var before = previous.get(now.node());
       if (now.status().isEmpty()) {
+        count(INTERRUPTED_REMOVAL, isRemovingVoter(now));
         if (before != null && !isTruncated(before, now) && !isReplaced(before, now)) {
           previous.put(
               now.node(),
@@ -77,6 +81,13 @@ public enum RareState {
       return now.log().stream()
           .map(StoredEntry::position)
           .anyMatch(entry -> entry.index() <= last.index() && entry.term() > last.term());
+    }
+
+    private static boolean isRemovingVoter(Observation node) {
+      return node.log().reversed().stream()
+          .flatMap(entry -> Stream.ofNullable(entry.configuration()))
+          .limit(1)
+          .anyMatch(last -> !last.voters().containsAll(last.previousVoters()));
     }
 
     private static boolean isReplaced(Observation before, Observation now) {

@@ -22,6 +22,7 @@ import org.apache.ratis.server.impl.RoleAssignment;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -128,7 +129,7 @@ class AddedMemberIT {
         Outcome.UNKNOWN,
         assertInstanceOf(RequestException.class, failure.getCause()).error().getOutcome());
     link.release();
-    var _ = group.electionControl().start(group.self(), group.currentTerm());
+    var _ = group.electionControl().start(group.currentTerm());
 
     await("a leader is ready").until(() -> group.leadership().ready());
     assertEquals(
@@ -176,26 +177,71 @@ class AddedMemberIT {
     RaftMember.of(cluster.leader()).write().get(30, TimeUnit.SECONDS);
   }
 
-  @Test
-  void aRestartedVoterVotesInTheElectionThatInterruptsItsRemoval() throws Exception {
+  /** What the leader tries to send only to the leaving voter before it fails. */
+  enum Unshared {
+    NOTHING,
+    THE_CHANGE,
+    A_LATER_WRITE,
+    THE_FINAL_CONFIGURATION
+  }
+
+  /**
+   * Three of the four voters remain, so no leader can be elected without the one that is leaving.
+   * It cannot campaign once it has the change, and would not vote if it had the longest log.
+   */
+  @ParameterizedTest(name = "{0}, demoted: {1}, restarted: {2}")
+  @CsvSource({
+    "NOTHING, false, true",
+    "THE_CHANGE, false, false",
+    "A_LATER_WRITE, false, false",
+    "A_LATER_WRITE, true, true",
+    "THE_FINAL_CONFIGURATION, true, false"
+  })
+  void theOtherVotersElectALeaderWhileOneIsLeaving(
+      Unshared unshared, boolean demoted, boolean restarted) throws Exception {
     var cluster = start(4);
     var leader = RaftMember.of(cluster.leader());
     var followers = cluster.followers().stream().map(RaftMember::of).toList();
-    var removed = followers.getFirst();
+    var leaving = followers.get(0);
+    var informed = followers.get(1);
     var remaining = new ArrayList<>(leader.group().membership().peers());
-    remaining.removeIf(peer -> peer.id().equals(removed.group().self()));
+    remaining.removeIf(peer -> peer.id().equals(leaving.group().self()));
     long index = awaitStableConfiguration(leader, followers);
 
-    followers.forEach(follower -> cluster.network().link(follower.name(), leader.name()).hold());
-    var _ = leader.group().setConfiguration(remaining, List.of());
-    followers.forEach(follower -> awaitConfigurationAfter(index, follower));
-    cluster.stop(removed.name());
+    // The joint configuration does not commit without an acknowledgment from the leaving voter.
+    var network = cluster.network();
+    var acknowledgments = network.link(leaving.name(), leader.name());
+    var toInformed = network.link(leader.name(), informed.name());
+    acknowledgments.hold();
+    network.link(leader.name(), followers.get(2).name()).drop();
+    if (unshared == Unshared.THE_CHANGE) toInformed.drop();
+    var _ =
+        leader
+            .group()
+            .setConfiguration(remaining, demoted ? List.of(leaving.address()) : List.of());
+    awaitConfigurationAfter(index, leader);
+    if (unshared != Unshared.THE_CHANGE) {
+      awaitConfigurationAfter(index, leaving);
+      awaitConfigurationAfter(index, informed);
+      long joint = leader.group().configurationIndex();
+      await().until(() -> leader.group().matchIndex(informed.group().self()) >= joint);
+      toInformed.drop();
+    }
+    if (unshared == Unshared.A_LATER_WRITE) {
+      var _ = leader.write();
+    } else if (unshared == Unshared.THE_FINAL_CONFIGURATION) {
+      acknowledgments.release();
+      await().until(() -> leader.group().membership().previousVoters().isEmpty());
+    }
+    // This takes an election timeout, in which the leader sends all that it is going to send.
+    await("the leader has lost its majority").until(() -> !leader.group().leadership().ready());
+    if (restarted) cluster.stop(leaving.name());
     cluster.node(leader.name()).kill();
-    cluster.node(removed.name()).start();
+    if (restarted) cluster.node(leaving.name()).start();
 
     await("a leader is ready").until(() -> cluster.readyLeader().isPresent());
     RaftMember.of(cluster.leader()).write().get(30, TimeUnit.SECONDS);
-    cluster.node(removed.name()).kill();
+    cluster.node(leaving.name()).kill();
   }
 
   /** Blocks until the members have applied a stable configuration, and returns its index. */

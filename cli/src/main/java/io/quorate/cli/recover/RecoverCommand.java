@@ -33,7 +33,7 @@ public final class RecoverCommand extends CommandGroup {
   @Command(
       name = "plan",
       description = {
-        "Shows which members would continue and what may be lost, without changing anything.",
+        "Shows which voters would result and what may be lost, without changing anything.",
         "Lists up to 100 keys with writes that would take effect although they may never have been"
             + " acknowledged."
       },
@@ -55,8 +55,8 @@ public final class RecoverCommand extends CommandGroup {
   @Command(
       name = "apply",
       description = {
-        "Forces the reachable members to continue without the missing ones, which rejoin as"
-            + " followers when they return.",
+        "Forces the reachable members to elect a leader, and prints the resulting voters. Missing"
+            + " voters remain voters unless writes may be lost, and rejoin when they return.",
         "First start every voter that can still be started: if a majority is available, no writes"
             + " are lost. --timeout defaults to 60s."
       },

@@ -85,7 +85,15 @@ public final class QuorateRpcType implements RpcType {
               group.settings().heartbeatInterval().toMillis(),
               group.fence(),
               () -> host.isUnreachable(follower.getId()),
-              group.host()::cappedCommitIndex);
+              group.host()::cappedCommitIndex,
+              new ReplicationLimit(
+                  follower.getId(),
+                  division::getRaftConf,
+                  division.getRaftLog()::getLastCommittedIndex,
+                  voter ->
+                      voter.equals(division.getId())
+                          ? division.getRaftLog().getFlushIndex()
+                          : tracker.matchIndex(voter.toString())));
       member.setWakeCallback(appender::notifyLogAppender);
       return appender;
     }
@@ -117,6 +125,7 @@ public final class QuorateRpcType implements RpcType {
     private final LongUnaryOperator highWatermark;
     private final CommitNotificationTimer commitNotifier = new CommitNotificationTimer();
     private final AppendWindow window;
+    private final ReplicationLimit limit;
 
     /** The term in which this node was elected leader. */
     private final long term;
@@ -130,8 +139,8 @@ public final class QuorateRpcType implements RpcType {
     /** Whether the appender thread has sent any request. */
     private boolean started;
 
-    /** How often the appender thread has found the stream congested since it last sent entries. */
-    private long congestedPolls;
+    /** How often the appender thread has found that entries must wait since it last sent some. */
+    private long blockedPolls;
 
     /**
      * Whether the replication thread is sleeping, or about to sleep, for so long that it must be
@@ -161,7 +170,8 @@ public final class QuorateRpcType implements RpcType {
         long intervalMs,
         RaftFence fence,
         BooleanSupplier unreachable,
-        LongUnaryOperator highWatermark) {
+        LongUnaryOperator highWatermark,
+        ReplicationLimit limit) {
       super(division, state, follower);
       this.progress = state;
       this.term = division.getInfo().getCurrentTerm();
@@ -170,6 +180,11 @@ public final class QuorateRpcType implements RpcType {
       this.fence = fence;
       this.unreachable = unreachable;
       this.window = new AppendWindow(this);
+      this.limit = limit;
+    }
+
+    private boolean entriesMustWait() {
+      return window.isCongested() || getFollower().getNextIndex() > limit.index();
     }
 
     private boolean isPaused() {
@@ -262,9 +277,10 @@ public final class QuorateRpcType implements RpcType {
     private @Nullable AppendEntriesRequestProto nextRequest(long callId, boolean heartbeat)
         throws RaftLogIOException {
       AppendEntriesRequestProto request =
-          heartbeat || (hasAppendEntries() && !window.isCongested())
+          heartbeat || (hasAppendEntries() && !entriesMustWait())
               ? super.newAppendEntriesRequest(callId, heartbeat)
               : null;
+      request = request == null ? null : limit.apply(request);
       if (request != null) {
         if (isAlreadyAcknowledged(request)) {
           return null;
@@ -313,12 +329,12 @@ public final class QuorateRpcType implements RpcType {
       inLongSleep = true;
       long maxMs = getHeartbeatWaitTimeMs();
       if (hasAppendEntries()) {
-        // Ratis has no callback for the end of congestion, so poll at a growing interval.
-        long pollMs = window.isCongested() ? 1 + congestedPolls++ / 16 : 0;
+        // No callback reports that the entries can be sent, so poll at a growing interval.
+        long pollMs = entriesMustWait() ? 1 + blockedPolls++ / 16 : 0;
         maxMs = Math.min(maxMs, Math.max(pollMs, super.getWaitTimeMs()));
       }
       if (entriesSent) {
-        congestedPolls = 0;
+        blockedPolls = 0;
         entriesSent = false;
         maxMs = Math.min(maxMs, commitNotifier.delayMs());
       }

@@ -98,16 +98,13 @@ final class EpochPlanner {
         change == null
             ? known.withMode(sealed.mode(), known.syncQuorum())
             : known.withMode(change.mode(), change.syncQuorum());
-    Set<String> members = new HashSet<>(known.members());
-    members.add(firstPrimary);
     if (elected) {
-      // After a forced promotion, only the members that took part in it remain voters.
-      if (forced) {
-        members.retainAll(sealed.byId().keySet());
-      }
-      return ReplicaSet.ofVoters(firstPrimary, members, forced, ballot.epoch())
+      return ReplicaSet.ofVoters(
+              firstPrimary, sealed.nextVoters(firstPrimary), forced, ballot.epoch())
           .withMode(known.mode(), known.syncQuorum());
     }
+    Set<String> members = new HashSet<>(known.members());
+    members.add(firstPrimary);
     int availableMembers =
         (int)
             sealed.byId().values().stream()

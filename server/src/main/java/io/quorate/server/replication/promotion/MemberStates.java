@@ -1,5 +1,6 @@
 package io.quorate.server.replication.promotion;
 
+import com.google.common.collect.Sets;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.ClusterCodec;
 import io.quorate.command.ReplicaSet;
@@ -92,6 +93,17 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
     Set<String> voters = new HashSet<>(latestInSyncSet().members());
     voters.add(firstPrimary);
     return QuorumCalculator.canStartWithElection(voters, inDoubt());
+  }
+
+  /** Returns the voters of an epoch with elections that starts from the given member's log. */
+  Set<String> nextVoters(String firstPrimary) {
+    Set<String> voters = new HashSet<>(latestInSyncSet().members());
+    voters.add(firstPrimary);
+    // After a forced promotion, only the members that took part in it remain voters.
+    if (!loss().isNone()) {
+      voters.retainAll(byId.keySet());
+    }
+    return voters;
   }
 
   /**
@@ -358,6 +370,33 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
         + describeLoweredQuorum(elected);
   }
 
+  /**
+   * Returns sentences that name the voters after a recovery from these states, and what remains for
+   * the operator to do about them.
+   */
+  String describeVoters(Set<String> voters) {
+    ReplicaSet latest = latestInSyncSet();
+    Set<String> leaving =
+        inDoubt().stream()
+            .filter(set -> set.elected() && set.epoch() == latest.epoch())
+            .flatMap(set -> set.members().stream())
+            .filter(id -> !latest.members().contains(id) && group.peer(id).isPresent())
+            .collect(Collectors.toSet());
+    return ". Voters after the recovery: "
+        + names(voters)
+        + sentence(
+            ". Unreachable voters still count toward the majority, so start or remove ",
+            Sets.difference(voters, byId.keySet()))
+        + sentence(
+            ". The member with the newest log becomes a voter: ",
+            Sets.difference(voters, Sets.union(latest.members(), leaving)))
+        + sentence(". Afterward, repeat the interrupted removal or demotion of ", leaving);
+  }
+
+  private String sentence(String start, Set<String> ids) {
+    return ids.isEmpty() ? "" : start + names(ids);
+  }
+
   private String tentativePutCaveat() {
     return latestInSyncSet().elected()
             && latestInSyncSet().mode().equals("async")
@@ -412,7 +451,7 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
 
   private String describeAction(String target, boolean elected, String unresponsive) {
     boolean electedNow = latestInSyncSet().elected();
-    if (elected && electedNow && unresponsive.isEmpty()) {
+    if (elected && electedNow && (unresponsive.isEmpty() || loss().isNone())) {
       return "The cluster continues from the log of " + best().getName();
     }
     if (elected && electedNow) {

@@ -1,5 +1,6 @@
 package io.quorate.server.replication.promotion;
 
+import io.quorate.command.ReplicaSet;
 import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
@@ -8,6 +9,7 @@ import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.Ballot;
+import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.QuorumCalculator.Loss;
 import io.quorate.server.replication.promotion.PromotionPlanner.Finish;
@@ -134,7 +136,7 @@ final class PromotionExecutor {
           .setTo(states.name(target))
           .setEpoch(states.group().epoch())
           .setDataLossPossible(!states.loss().isNone())
-          .setMessage(states.describePlan(target, elected))
+          .setMessage(planner.describePlan(states, target, elected))
           .build();
     }
     if (states.acceptsWrites(states.leader())) {
@@ -143,7 +145,7 @@ final class PromotionExecutor {
     }
     try {
       startEpoch(states, target, elected);
-      return retryUntilDone(plan, target, deadline);
+      return retryUntilDone(plan, states, target, deadline);
     } catch (RequestException e) {
       throw begun
           ? PromotionErrorBuilder.of(
@@ -155,7 +157,8 @@ final class PromotionExecutor {
   /**
    * Checks whether the first promotion attempt succeeded, and retries the promotion if it did not.
    */
-  private PromotionReply retryUntilDone(Plan plan, String firstTarget, Deadline deadline) {
+  private PromotionReply retryUntilDone(
+      Plan plan, MemberStates before, String firstTarget, Deadline deadline) {
     Retry last = new Retry(firstTarget, "");
     for (int attempts = 1; ; attempts++) {
       MemberStates states = rpc.queryStates(PromotionRpcClient.BUSY_TIMEOUT);
@@ -167,7 +170,7 @@ final class PromotionExecutor {
               : Optional.empty();
       switch (planner.nextStep(plan, last, states, elected, unsealed)) {
         case Finish finish -> {
-          return result(plan, states, finish.remark());
+          return result(plan, before, states, finish.remark());
         }
         case Retry retry -> last = retry;
       }
@@ -277,16 +280,21 @@ final class PromotionExecutor {
         !next.isElected());
   }
 
-  private PromotionReply result(Plan plan, MemberStates states, String remark) {
+  private PromotionReply result(
+      Plan plan, MemberStates before, MemberStates states, String remark) {
     PromotionReply done =
         done(
             PromotionReply.newBuilder().setFrom(plan.formerLeader()),
             states,
             Duration.ofNanos(System.nanoTime() - startNanos),
             planned);
+    // The new leader may already be changing the voters with which its epoch started.
+    EpochHistory history = states.group().history();
+    ReplicaSet initial = history == null ? states.latestInSyncSet() : history.initialSet();
+    String voters = planner.describeVoters(before, initial.members());
     return done.toBuilder()
         .setDataLossPossible(!lossNote.isEmpty())
-        .setMessage(done.getMessage() + remark + lossNote + loweredQuorumNote)
+        .setMessage(done.getMessage() + remark + lossNote + loweredQuorumNote + voters)
         .build();
   }
 

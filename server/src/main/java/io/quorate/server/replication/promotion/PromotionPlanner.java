@@ -135,10 +135,21 @@ record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChang
     }
     if (!request.getDryRun() && !states.loss().isNone() && !request.getAcceptLoss()) {
       throw RequestException.refused(
-          states.describePlan(target, elected)
+          describePlan(states, target, elected)
               + ". To accept the loss, repeat with --accept-loss (accept_loss)");
     }
     return new Plan(states.name(states.leader()), elected ? "" : states.name(target), responders);
+  }
+
+  /** Describes the planned promotion and, for a recovery, the voters that will result. */
+  String describePlan(MemberStates states, String target, boolean elected) {
+    return states.describePlan(target, elected)
+        + describeVoters(states, states.nextVoters(states.firstPrimary(target)));
+  }
+
+  /** Returns the sentences about the resulting voters, which only a recovery prints. */
+  String describeVoters(MemberStates before, Set<String> voters) {
+    return request.getRecovery() ? before.describeVoters(voters) : "";
   }
 
   /**

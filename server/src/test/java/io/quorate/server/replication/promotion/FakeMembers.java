@@ -161,6 +161,13 @@ final class FakeMembers implements AutoCloseable {
       sealed = true;
     }
 
+    /** Makes this a member of a leaderless consensus cluster in which n4 is leaving the voters. */
+    void beginRemovingVoter() {
+      earlierSets = List.of(voters(1, 2, 3, 4));
+      replicas = voters(1, 2, 3);
+      sealed = true;
+    }
+
     private ReplicaSet voters(Integer... numbers) {
       Set<String> ids =
           Stream.of(numbers).map(number -> get(number).address.id()).collect(Collectors.toSet());

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -93,6 +94,61 @@ class PromotionCoordinatorTest {
       assertEquals(3, members.get(1).coordinator.promote(RECOVERY).getEpoch());
       assertElected("consensus", members);
     }
+  }
+
+  /** The leader n1 has failed while it was removing n4. */
+  @ParameterizedTest
+  @CsvSource({"2, 'n1, n2, n3'", "4, 'n1, n2, n3, n4'"})
+  void aRecoveryNamesItsVotersAndAnInterruptedRemoval(int newest, String voters) {
+    try (var members = removingVoter()) {
+      members.get(newest).end = new TermIndex(1, 11);
+      String expected =
+          ". Voters after the recovery: "
+              + voters
+              + ". Unreachable voters still count toward the majority, so start or remove n1"
+              + ". Afterward, repeat the interrupted removal or demotion of n4";
+      var coordinator = members.get(newest).coordinator;
+
+      assertEquals(
+          "The cluster continues from the log of n%d. No acknowledged writes will be lost%s"
+              .formatted(newest, expected),
+          coordinator.promote(RECOVERY.toBuilder().setDryRun(true).build()).getMessage());
+      assertContains(expected, coordinator.promote(RECOVERY).getMessage());
+      assertEquals(voters, voterNames(members.get(newest)));
+    }
+  }
+
+  @Test
+  void aRecoveryWithLossNamesOnlyTheReachableVoters() {
+    try (var members = removingVoter()) {
+      members.get(3).up = false;
+      members.get(2).end = new TermIndex(1, 11);
+      var coordinator = members.get(2).coordinator;
+      String expected = ". Voters after the recovery: n2. Afterward";
+
+      String plan =
+          assertFails(ErrorCode.REFUSED, expected, () -> coordinator.promote(RECOVERY))
+              .getMessage();
+      assertContains("n2, n4 will continue without n1, n3", plan);
+      assertContains(
+          expected,
+          coordinator.promote(RECOVERY.toBuilder().setAcceptLoss(true).build()).getMessage());
+      assertEquals("n2", voterNames(members.get(2)));
+    }
+  }
+
+  private FakeMembers removingVoter() {
+    var members = new FakeMembers(directory, 4, "semi-sync");
+    for (int i = 1; i <= 4; i++) {
+      members.get(i).beginRemovingVoter();
+    }
+    members.get(1).up = false;
+    return members;
+  }
+
+  private static String voterNames(FakeMembers.Member member) {
+    return String.join(
+        ", ", member.group.voters().stream().map(PeerAddress::name).sorted().toList());
   }
 
   @Test
