@@ -5,7 +5,6 @@ The client is the same for every store, and is not a JVM, so it needs no warm-up
 
 import argparse
 import asyncio
-import base64
 import json
 import shutil
 import signal
@@ -17,166 +16,13 @@ from itertools import count, pairwise
 from pathlib import Path
 from time import monotonic
 
-NODES = range(3)
+from clusters import NODES, RETRY_DELAY_S, Etcd, Quorate, positive
+
 LATE_S = 0.1
-CALL_TIMEOUT_S = 1
-RETRY_DELAY_S = 0.02
-START_TIMEOUT_S = 120
 CATCH_UP_TIMEOUT_S = 300
 ETCD_WARM_UP_S = 60
 CONNECTIONS = 128
 VALUE = "v" * 256
-
-
-class Cluster:
-    """Three processes on the loopback interface, with pooled HTTP connections to each."""
-
-    def __init__(self, name, options):
-        self.name = name
-        self.options = options
-        self.directory = options.directory / "cluster"
-        self.warm_up_s = options.warm_up
-        self.processes = {}
-        self.idle = [[] for _ in NODES]
-
-    def port(self, node, offset):
-        return self.options.port + 10 * node + offset
-
-    def log(self, node):
-        return self.directory / f"n{node}.log"
-
-    def start(self, node):
-        self.directory.mkdir(exist_ok=True)
-        with self.log(node).open("a") as log:
-            # Linux divides the CPU time between sessions, as it would between services.
-            self.processes[node] = subprocess.Popen(
-                self.command(node), stdout=log, stderr=log, start_new_session=True
-            )
-
-    async def stop(self, node, send_signal):
-        send_signal(self.processes[node])
-        await asyncio.to_thread(self.processes[node].wait)
-
-    async def call(self, node, method, path, body=None):
-        """Returns the response's body, or None unless the status is 200."""
-        writer = None
-        text = "" if body is None else json.dumps(body)
-        try:
-            async with asyncio.timeout(CALL_TIMEOUT_S):
-                if self.idle[node]:
-                    reader, writer = self.idle[node].pop()
-                else:
-                    reader, writer = await asyncio.open_connection("127.0.0.1", self.port(node, 2))
-                writer.write(
-                    f"{method} {path} HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\n"
-                    f"Content-Length: {len(text)}\r\n\r\n{text}".encode()
-                )
-                head = (await reader.readuntil(b"\r\n\r\n")).lower()
-                _, has_length, rest = head.partition(b"content-length:")
-                content = await reader.readexactly(int(rest.split()[0]) if has_length else 0)
-        except (OSError, EOFError):
-            for _, other in [(None, writer), *self.idle[node]]:
-                if other:
-                    other.close()
-            self.idle[node].clear()
-            return None
-        if has_length:
-            self.idle[node].append((reader, writer))
-        else:
-            writer.close()
-        return content if head[9:12] == b"200" else None
-
-    async def poll(self, what, attempt, interval):
-        deadline = monotonic() + START_TIMEOUT_S
-        while (result := await attempt()) is None:
-            if monotonic() > deadline:
-                raise RuntimeError(f"{self.name}: no {what} within {START_TIMEOUT_S} s")
-            await asyncio.sleep(interval)
-        return result
-
-    async def leader(self):
-        async def attempt():
-            for node in NODES:
-                if await self.is_leader(node):
-                    return node
-            return None
-
-        return await self.poll("leader", attempt, RETRY_DELAY_S)
-
-    async def restart(self, node):
-        """Starts a stopped node, and returns the seconds until it is ready."""
-        began = monotonic()
-        self.start(node)
-        await self.poll(f"ready n{node}", lambda: self.call(node, "GET", self.READY), 0.1)
-        return monotonic() - began
-
-
-class Quorate(Cluster):
-    READY = "/readyz"
-
-    def __init__(self, name, launcher, options):
-        super().__init__(name, options)
-        self.launcher = launcher
-
-    def command(self, node):
-        settings = [
-            f"node.name=n{node}",
-            f"node.data_dir={self.directory}/n{node}",
-            "listen.host=127.0.0.1",
-            f"listen.base_port={self.port(node, 0)}",
-            "members=" + ",".join(f"n{n}=127.0.0.1:{self.port(n, 0)}" for n in NODES),
-            "memory.budget=2GiB",
-            *self.options.set,
-        ]
-        return [self.launcher, "server", *(f"--set={setting}" for setting in settings)]
-
-    async def put(self, node, key):
-        return await self.call(node, "PUT", f"/v1/keys/{key}", {"value": VALUE})
-
-    async def is_leader(self, node):
-        status = await self.call(node, "GET", "/replication/status")
-        return status and json.loads(status)["role"] in ("master", "leader")
-
-    def had_longest_log(self, node):
-        elections = [line for line in self.log(node).read_text().splitlines() if "an election" in line]
-        return bool(elections) and "has the longest log" in elections[-1]
-
-
-class Etcd(Cluster):
-    READY = "/health"
-
-    def __init__(self, name, flags, options):
-        super().__init__(name, options)
-        self.flags = flags
-        self.warm_up_s = min(options.warm_up, ETCD_WARM_UP_S)
-
-    def command(self, node):
-        def url(n, offset):
-            return f"http://127.0.0.1:{self.port(n, offset)}"
-
-        return [
-            "etcd",
-            f"--name=n{node}",
-            f"--data-dir={self.directory}/n{node}",
-            "--initial-cluster=" + ",".join(f"n{n}={url(n, 1)}" for n in NODES),
-            f"--listen-peer-urls={url(node, 1)}",
-            f"--initial-advertise-peer-urls={url(node, 1)}",
-            f"--listen-client-urls={url(node, 2)}",
-            f"--advertise-client-urls={url(node, 2)}",
-            *self.flags,
-        ]
-
-    async def put(self, node, key):
-        fields = {"key": key, "value": VALUE}
-        body = {name: base64.b64encode(text.encode()).decode() for name, text in fields.items()}
-        return await self.call(node, "POST", "/v3/kv/put", body)
-
-    async def is_leader(self, node):
-        body = await self.call(node, "POST", "/v3/maintenance/status", {})
-        return body and (status := json.loads(body)).get("leader") == status["header"]["member_id"]
-
-    def had_longest_log(self, node):
-        return False
 
 
 class Load:
@@ -200,7 +46,7 @@ class Load:
     async def put(self, key, due):
         self.pending.add(due)
         async with self.connections:
-            while await self.cluster.put(node := self.node, key) is None:
+            while await self.cluster.put(node := self.node, key, VALUE) is None:
                 if self.node == node:
                     self.node = (node + 1) % len(NODES)
                 await asyncio.sleep(RETRY_DELAY_S)
@@ -279,15 +125,18 @@ async def restart_all(cluster, load):
 async def measure(cluster):
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, asyncio.current_task().cancel)
     load = Load(cluster)
+    warm_up_s = cluster.options.warm_up
+    if isinstance(cluster, Etcd):
+        warm_up_s = min(warm_up_s, ETCD_WARM_UP_S)
     try:
         began = monotonic()
         for node in NODES:
             cluster.start(node)
-        await cluster.poll("write", lambda: cluster.put(0, "k0"), 0.1)
+        await cluster.poll("write", lambda: cluster.put(0, "k0", VALUE), 0.1)
         result = {"first_write_s": round(monotonic() - began, 1)}
         async with asyncio.TaskGroup() as tasks:
             running = tasks.create_task(load.run())
-            await asyncio.sleep(cluster.warm_up_s)
+            await asyncio.sleep(warm_up_s)
             result["warm_up_late_puts"] = load.late(began)
             result |= await kill_leaders(cluster, load)
             result |= await restart_all(cluster, load)
@@ -295,17 +144,8 @@ async def measure(cluster):
     finally:
         for node in cluster.processes:
             await cluster.stop(node, subprocess.Popen.kill)
-        for connections in cluster.idle:
-            while connections:
-                connections.pop()[1].close()
     shutil.rmtree(cluster.directory)
     return result
-
-
-def positive(text):
-    if int(text) < 1:
-        raise argparse.ArgumentTypeError(f"must be at least 1, but is {text}")
-    return int(text)
 
 
 def main():
@@ -322,8 +162,7 @@ def main():
     options = parser.parse_args()
     clusters = [Quorate(name, launcher, options) for name, launcher in options.quorate]
     if options.etcd:
-        version = subprocess.check_output(["etcd", "--version"], text=True).split()[2]
-        options.header["versions"] = {"etcd": version}
+        options.header["versions"] = {"etcd": Etcd.version()}
         tuned = ["--election-timeout=150", "--heartbeat-interval=30"]
         clusters += [Etcd("etcd", [], options), Etcd("etcd, tuned", tuned, options)]
     runs = [[] for _ in clusters]
