@@ -30,6 +30,7 @@ class FaultExplorerIT {
         "semi-sync wipe:follower restart hold:leader promote repair",
         "consensus halt:follower add isolate:leader repair",
         "consensus fail-writes:follower promote",
+        "sync hold-sent:leader check-late",
       })
   void survives(String plan) {
     new FaultExplorer().run(Plan.parse(plan), TestSeed.value());
@@ -40,6 +41,12 @@ class FaultExplorerIT {
     var explorer = new FaultExplorer();
     explorer.run(Plan.parse("consensus interrupt-removal"), TestSeed.value());
     assertTrue(explorer.rareStates().containsKey(RareState.INTERRUPTED_REMOVAL));
+  }
+
+  /** Detects the bug in lab/planted/explorer. */
+  @Test
+  void servesNoStaleReadOnADelayedFollower() {
+    survives("consensus delay:follower");
   }
 
   @ParameterizedTest

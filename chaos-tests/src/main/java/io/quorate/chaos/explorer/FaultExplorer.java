@@ -3,12 +3,14 @@ package io.quorate.chaos.explorer;
 import io.quorate.chaos.Await;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterBuilder;
+import io.quorate.chaos.cluster.NodeFaults;
 import io.quorate.chaos.explorer.Plan.Action;
 import io.quorate.chaos.invariant.RareState;
 import io.quorate.chaos.scenario.ScenarioLog;
 import io.quorate.chaos.scenario.WorkloadResult;
 import io.quorate.chaos.scenario.WorkloadRunner;
 import io.quorate.chaos.workload.LockWorkload;
+import io.quorate.chaos.workload.ReadAfterWriteWorkload;
 import io.quorate.chaos.workload.RegisterWorkload;
 import io.quorate.chaos.workload.Workload;
 import java.io.IOException;
@@ -21,7 +23,8 @@ import java.util.function.Supplier;
 
 /**
  * Runs plans, each on a new in-process cluster under load. Raft's invariants are checked after each
- * step, and the recovery and the clients' histories at the end. Not thread-safe.
+ * step, availability and truthfulness where the plan says so, and the recovery and the clients'
+ * histories at the end. Not thread-safe.
  */
 public final class FaultExplorer {
   /** The longest pause of a worker. The nodes and the clients share the processors. */
@@ -30,9 +33,9 @@ public final class FaultExplorer {
   private final Map<RareState, Integer> reached = new EnumMap<>(RareState.class);
   private final Supplier<List<Workload>> newWorkloads;
 
-  /** Creates an explorer that runs the register and lock workloads. */
+  /** Creates an explorer that runs the register, lock and read-after-write workloads. */
   public FaultExplorer() {
-    this(() -> List.of(new RegisterWorkload(), new LockWorkload()));
+    this(() -> List.of(new RegisterWorkload(), new LockWorkload(), new ReadAfterWriteWorkload()));
   }
 
   public FaultExplorer(Supplier<List<Workload>> newWorkloads) {
@@ -89,10 +92,20 @@ public final class FaultExplorer {
             .set("change_log.bytes", "1MiB")
             .set("state.flush_bytes", "256KiB")
             .allowErrors("the full sync failed and will be retried");
+    if (plan.has(Action.NO_DNS)) builder.hostNames();
+    if (plan.has(Action.SLOW_DISK)) {
+      builder.set("disk.stall_timeout", ActiveFaults.DISK_STALL_TIMEOUT.toMillis() + "ms");
+    }
+    if (plan.has(Action.BLOCK_APPLY, Action.BLOCK_PROPOSER, Action.DEADLOCK)) {
+      builder.allowErrors(NodeFaults.BLOCKED_THREAD_ERRORS);
+    }
     if (plan.has(Action.HALT)) builder.allowErrors(Operator.HALT_REASON);
     if (plan.has(Action.FAIL_WRITES)) {
       builder.allowErrors(
-          "\\.new: Is a directory", "LeaderElection.*: Failed, state=", "a promotion step failed");
+          "\\.new: Is a directory",
+          "LeaderElection.*: Failed, state=",
+          "a promotion step failed",
+          "QuorateStateMachine.* has failed \\(STARTING");
     }
     return switch (plan.topology()) {
       case CONSENSUS -> builder;

@@ -4,16 +4,20 @@ import io.grpc.StatusRuntimeException;
 import io.quorate.chaos.Await;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.chaos.cluster.NodeFaults.NodeThread;
 import io.quorate.chaos.explorer.Plan.Step;
 import io.quorate.chaos.explorer.Plan.Target;
 import io.quorate.chaos.explorer.Plan.Topology;
+import io.quorate.chaos.network.Connection;
 import io.quorate.chaos.network.Link;
+import io.quorate.chaos.network.NameServer;
 import io.quorate.chaos.scenario.ScenarioLog;
 import io.quorate.client.ClusterStatus.WriteQuorum;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReplicationMode;
+import io.quorate.server.api.Deadline;
 import io.quorate.store.StateDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -28,7 +32,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -46,12 +49,17 @@ final class Operator implements AutoCloseable {
   /** How long a step waits for its effect, which other faults may prevent. */
   private static final Duration STEP_TIMEOUT = Duration.ofSeconds(3);
 
+  /** How long the workloads run with a latency before the next step. */
+  private static final Duration DELAY_PERIOD = Duration.ofSeconds(1);
+
   private static final int MIN_MEMBERS = 3;
 
   private final Cluster cluster;
   private final ScenarioLog journal;
   private final QuorateClient client;
   private final List<ClusterNode> all;
+  private final ActiveFaults faults;
+  private final ServiceChecks checks;
 
   /** The nodes that have been started, and the settings with which they start again. */
   private final Map<ClusterNode, List<String>> started = new HashMap<>();
@@ -72,6 +80,7 @@ final class Operator implements AutoCloseable {
     this.journal = journal;
     this.client = cluster.clientBuilder().timeout(STEP_TIMEOUT).build();
     this.all = Stream.concat(cluster.nodes().stream(), cluster.mirrors().stream()).toList();
+    this.faults = new ActiveFaults(cluster);
     cluster.nodes().stream().filter(ClusterNode::isUp).forEach(members::add);
     members.forEach(node -> started.put(node, List.of()));
     if (topology == Topology.WITNESS) {
@@ -83,6 +92,9 @@ final class Operator implements AutoCloseable {
     cluster.awaitAllServing();
     this.leader = cluster.leader();
     this.lastTarget = leader;
+    this.checks =
+        new ServiceChecks(
+            cluster, topology == Topology.WITNESS ? Set.of(cluster.node(3)) : Set.of(), journal);
   }
 
   void perform(Step step) throws IOException {
@@ -98,6 +110,20 @@ final class Operator implements AutoCloseable {
           case ISOLATE -> isolate(node, Link::drop, Link::drop);
           case HOLD -> isolate(node, Link::hold, Link::hold);
           case HOLD_SENT -> isolate(node, Link::hold, _ -> {});
+          case DELAY -> delay(node);
+          case BLOCK_HEARTBEATS_FROM -> blockFrom(node, Connection.HEARTBEATS);
+          case BLOCK_HEARTBEATS_TO -> blockTo(node, Connection.HEARTBEATS);
+          case BLOCK_ENTRIES_FROM -> blockFrom(node, Connection.ENTRIES);
+          case BLOCK_ENTRIES_TO -> blockTo(node, Connection.ENTRIES);
+          case BLOCK_PEER_FROM -> blockFrom(node, Connection.PEER);
+          case BLOCK_PEER_TO -> blockTo(node, Connection.PEER);
+          case DROP_LARGE ->
+              now(() -> faults.disturbLinks(node, Link::dropLargePackets, Link::dropLargePackets));
+          case BLOCK_APPLY -> onMember(node, () -> faults.block(node, NodeThread.APPLY));
+          case BLOCK_PROPOSER -> onMember(node, () -> faults.block(node, NodeThread.PROPOSER));
+          case DEADLOCK -> onMember(node, () -> faults.block(node, NodeThread.RAFT_MONITOR));
+          case SLOW_DISK -> onMember(node, () -> faults.slowDisk(node));
+          case NO_DNS -> silenceDns();
           case KILL -> kill(node);
           case WIPE, WIPE_STATE, HALT -> damage(step);
           case FAIL_WRITES -> failWrites(node);
@@ -110,7 +136,9 @@ final class Operator implements AutoCloseable {
           case TOGGLE_FAILOVER -> operate(() -> client.replication().setAutoFailover(!isElected()));
           case NEXT_MODE -> operate(() -> client.replication().setMode(nextMode()));
           case REPEAT -> repeat();
-          case RELEASE -> afterwardCaughtUp(cluster.network()::heal);
+          case CHECK -> now(() -> check(false));
+          case CHECK_LATE -> now(() -> check(true));
+          case RELEASE -> afterwardCaughtUp(faults::healLinks);
           case RESTART -> afterwardCaughtUp(this::restart);
           case REPAIR -> repair();
         };
@@ -137,18 +165,44 @@ final class Operator implements AutoCloseable {
   }
 
   private BooleanSupplier isolate(ClusterNode node, Consumer<Link> sent, Consumer<Link> received) {
-    for (var other : all) {
-      if (other != node) {
-        sent.accept(cluster.network().link(node.name(), other.name()));
-        received.accept(cluster.network().link(other.name(), node.name()));
-      }
-    }
+    faults.disturbLinks(node, sent, received);
     try {
       var _ = node.direct().put("uncommitted", "1", Duration.ofMillis(50));
     } catch (StatusRuntimeException expected) {
       // A leader keeps the write in its log.
     }
     return isReplaced(node);
+  }
+
+  private BooleanSupplier delay(ClusterNode node) {
+    faults.delay(node);
+    return after(DELAY_PERIOD);
+  }
+
+  private BooleanSupplier blockFrom(ClusterNode node, Connection connection) {
+    return now(() -> faults.disturbLinks(node, link -> link.block(connection), _ -> {}));
+  }
+
+  private BooleanSupplier blockTo(ClusterNode node, Connection connection) {
+    return now(() -> faults.disturbLinks(node, _ -> {}, link -> link.block(connection)));
+  }
+
+  private BooleanSupplier onMember(ClusterNode node, Runnable fault) {
+    return members.contains(node) && node.isRunning() ? now(fault) : skip();
+  }
+
+  private BooleanSupplier silenceDns() {
+    faults.silenceDns();
+    return after(NameServer.CACHE_TTL);
+  }
+
+  private void check(boolean late) {
+    operations.forEach(CompletableFuture::join);
+    var running = cluster.nodes().stream().filter(ClusterNode::isRunning).toList();
+    var impaired = faults.impaired();
+    running.stream().filter(node -> !members.contains(node)).forEach(impaired::add);
+    if (damaged != null && !isRunning(cluster.status().get(damaged))) impaired.add(damaged);
+    checks.run(running, impaired, faults.bound(), late);
   }
 
   private BooleanSupplier kill(ClusterNode node) {
@@ -235,7 +289,7 @@ final class Operator implements AutoCloseable {
     settings.add(
         cluster.nodes().stream()
             .filter(other -> other != node)
-            .map(other -> other.name() + "=" + other.address())
+            .map(other -> other.name() + "=" + other.advertisedAddress())
             .collect(Collectors.joining(",", "members=", "")));
     started.put(node, settings);
   }
@@ -248,6 +302,7 @@ final class Operator implements AutoCloseable {
         || !members.contains(node)) {
       return skip();
     }
+    faults.impair(node);
     var group = node.group();
     for (var file :
         List.of(
@@ -366,7 +421,17 @@ final class Operator implements AutoCloseable {
   private BooleanSupplier repeat() {
     all.forEach(from -> all.forEach(to -> cluster.network().link(from.name(), to.name()).repeat()));
     // The repeated requests have no visible effect, unless there is a bug.
-    return new CompletableFuture<>().completeOnTimeout(true, 200, TimeUnit.MILLISECONDS)::isDone;
+    return after(Duration.ofMillis(200));
+  }
+
+  private static BooleanSupplier after(Duration period) {
+    return Deadline.after(period)::isPast;
+  }
+
+  /** Runs an action whose effect the next step does not wait for. */
+  private static BooleanSupplier now(Runnable action) {
+    action.run();
+    return () -> true;
   }
 
   private void restart() {
@@ -376,6 +441,7 @@ final class Operator implements AutoCloseable {
   }
 
   private void start(ClusterNode node) {
+    faults.onStart(node);
     node.start(started.getOrDefault(node, List.of()).toArray(String[]::new));
   }
 
@@ -393,7 +459,7 @@ final class Operator implements AutoCloseable {
       throw new UncheckedIOException(e);
     }
     obstacles.clear();
-    cluster.network().heal();
+    faults.endAll();
     restart();
   }
 
@@ -404,7 +470,8 @@ final class Operator implements AutoCloseable {
     if (status == null || !status.reason().orElse("").contains(HALT_REASON)) return true;
     try {
       var _ = client.admin().startResync(status.name());
-    } catch (QuorateException e) {
+    } catch (QuorateException | IllegalArgumentException e) {
+      // Without a leader, the status can come from a node that has not heard of this member yet.
       journal.line("  the resync was not started: %s", e.getMessage());
     }
     return false;
@@ -458,6 +525,7 @@ final class Operator implements AutoCloseable {
 
   @Override
   public void close() {
+    checks.close();
     client.close();
   }
 }

@@ -52,6 +52,25 @@ public record Plan(Topology topology, List<Step> steps) {
     HOLD(true),
     /** Holds only the messages that the node sends. */
     HOLD_SENT(true),
+    /** Delays the messages that the node receives. */
+    DELAY(true),
+    // These block one kind of connection: those that the node opens, or those opened to it.
+    BLOCK_HEARTBEATS_FROM(true),
+    BLOCK_HEARTBEATS_TO(true),
+    BLOCK_ENTRIES_FROM(true),
+    BLOCK_ENTRIES_TO(true),
+    BLOCK_PEER_FROM(true),
+    BLOCK_PEER_TO(true),
+    /** Drops the large packets to and from the node. */
+    DROP_LARGE(true),
+    BLOCK_APPLY(true),
+    BLOCK_PROPOSER(true),
+    /** Blocks a thread that holds the monitor of Ratis' server. */
+    DEADLOCK(true),
+    /** Makes the node's fsyncs take longer than its stall timeout. */
+    SLOW_DISK(true),
+    /** Makes all DNS lookups hang and then fail. */
+    NO_DNS(false),
     KILL(true),
     /** Kills the node, and deletes its data directory. */
     WIPE(true),
@@ -77,7 +96,11 @@ public record Plan(Topology topology, List<Step> steps) {
     NEXT_MODE(false),
     /** Repeats the last Raft requests on all links. */
     REPEAT(false),
-    /** Ends the network faults. */
+    /** Checks that the cluster is available and truthful within the bound. */
+    CHECK(false),
+    /** Checks the same, but compares the reports only once the bound has passed. */
+    CHECK_LATE(false),
+    /** Ends the faults of the links. */
     RELEASE(false),
     /** Starts the stopped nodes. */
     RESTART(false),
@@ -126,6 +149,25 @@ public record Plan(Topology topology, List<Step> steps) {
           Action.HALT,
           Action.INTERRUPT_REMOVAL,
           Action.FAIL_WRITES);
+  private static final List<Action> CHECKED_FAULTS =
+      List.of(
+          Action.ISOLATE,
+          Action.HOLD_SENT,
+          Action.KILL,
+          Action.DELAY,
+          Action.BLOCK_HEARTBEATS_FROM,
+          Action.BLOCK_HEARTBEATS_TO,
+          Action.BLOCK_ENTRIES_FROM,
+          Action.BLOCK_ENTRIES_TO,
+          Action.BLOCK_PEER_FROM,
+          Action.BLOCK_PEER_TO,
+          Action.DROP_LARGE,
+          Action.DROP_LARGE,
+          Action.BLOCK_APPLY,
+          Action.BLOCK_PROPOSER,
+          Action.DEADLOCK,
+          Action.SLOW_DISK,
+          Action.NO_DNS);
   private static final List<Action> OPERATIONS =
       List.of(
           Action.ADD,
@@ -146,12 +188,14 @@ public record Plan(Topology topology, List<Step> steps) {
 
   /**
    * Returns a plan with three episodes. Each has a fault, one to three operations or further faults
-   * in any order with it, and the end of some or all faults.
+   * in any order with it, and the end of some or all faults. Every second plan has another episode,
+   * in which a fault is followed by a check.
    */
   public static Plan random(SplittableRandom random) {
     var topology =
         random.nextInt(4) == 0 ? Topology.CONSENSUS : pick(List.of(Topology.values()), random);
     var steps = new ArrayList<Step>();
+    var boundaries = new ArrayList<>(List.of(0));
     for (var episode = 0; episode < 3; episode++) {
       var actions = new ArrayList<Action>();
       for (var count = 1 + random.nextInt(3); count > 0; count--) {
@@ -168,8 +212,26 @@ public record Plan(Topology topology, List<Step> steps) {
         steps.add(
             new Step(action, action.hasTarget ? target : Target.LEADER, random.nextInt(4) == 0));
       }
+      boundaries.add(steps.size());
     }
+    if (random.nextBoolean()) steps.addAll(pick(boundaries, random), checkedEpisode(random));
     return new Plan(topology, steps);
+  }
+
+  private static List<Step> checkedEpisode(SplittableRandom random) {
+    var fault = pick(CHECKED_FAULTS, random);
+    var actions = new ArrayList<>(List.of(fault));
+    // Nodes look up a name only when they reconnect.
+    if (fault == Action.NO_DNS) actions.addAll(List.of(Action.ISOLATE, Action.RELEASE));
+    if (random.nextBoolean()) {
+      var other = pick(random.nextBoolean() ? CHECKED_FAULTS : OPERATIONS, random);
+      actions.add(random.nextInt(actions.size() + 1), other);
+    }
+    actions.add(random.nextInt(4) == 0 ? Action.CHECK_LATE : Action.CHECK);
+    actions.add(Action.REPAIR);
+    return actions.stream()
+        .map(it -> new Step(it, it.hasTarget ? pick(TARGETS, random) : Target.LEADER, false))
+        .toList();
   }
 
   private static <T> T pick(List<T> choices, SplittableRandom random) {
@@ -196,8 +258,9 @@ public record Plan(Topology topology, List<Step> steps) {
     return List.of(Topology.CONSENSUS, Topology.MIRROR, Topology.WITNESS).contains(topology);
   }
 
-  boolean has(Action action) {
-    return steps.stream().anyMatch(step -> step.action == action);
+  /** Returns whether the plan has any of these actions. */
+  boolean has(Action... actions) {
+    return steps.stream().map(Step::action).anyMatch(List.of(actions)::contains);
   }
 
   @Override

@@ -76,7 +76,7 @@ public final class TruthfulnessCheck implements AutoCloseable {
   /**
    * Blocks until the reports are true. Fails if they are still false after the deadline.
    *
-   * @param members the running members
+   * @param members the running nodes, except mirrors
    * @param impaired the members that may report a fault although they serve reads
    */
   public void await(Collection<ClusterNode> members, Set<ClusterNode> impaired, Deadline deadline) {
@@ -113,7 +113,9 @@ public final class TruthfulnessCheck implements AutoCloseable {
           .writeFailure
           .filter(failure -> isOk(sample.writable) && !(anyWrite && isRedirect(failure)))
           .ifPresent(failure -> errors.add(node + " is writable, but a write failed: " + failure));
-      if (node.faults().hasBlockedThread() || (!isWitness && sample.readFailure.isPresent())) {
+      var isBroken =
+          node.faults().hasBlockedThread() || (!isWitness && sample.readFailure.isPresent());
+      if (isBroken && status.map(it -> isMember(it, node)).orElse(true)) {
         if (status.filter(it -> it.health().healthy()).isPresent()) {
           errors.add("the status is healthy, but " + node + " does not work");
         } else if (anyRead && status.filter(it -> reportsFault(it, node)).isEmpty()) {
@@ -145,6 +147,12 @@ public final class TruthfulnessCheck implements AutoCloseable {
     } else if (!isOk(sample.readyz) && !impaired) {
       errors.add(sample.node + " serves reads, but /readyz returned " + sample.readyz);
     }
+  }
+
+  /** Returns false for a node that has not been admitted yet, or has been removed. */
+  private static boolean isMember(ClusterStatus status, ClusterNode node) {
+    var id = node.id().orElse("");
+    return status.nodes().stream().anyMatch(member -> member.id().equals(id));
   }
 
   /** Returns whether a status shows a problem with a member, and not only its name in a list. */

@@ -1,7 +1,9 @@
 package io.quorate.chaos.network;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.MessageLite;
+import io.quorate.server.api.Deadline;
 import io.quorate.server.rpc.Dialer;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -18,8 +20,6 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 final class IncomingCall {
-  private static final IntSupplier NO_DATA = () -> 0;
-
   private final Network.Endpoint receiver;
   private final Object socket;
   private final IntConsumer requestMessages;
@@ -76,7 +76,7 @@ final class IncomingCall {
   }
 
   void onHalfClose(Runnable deliver) {
-    var _ = receive(NO_DATA, deliver);
+    var _ = receive(() -> 0, deliver);
   }
 
   /** Passes on a message or the end of the requests. Returns whether it was delivered at once. */
@@ -106,7 +106,7 @@ final class IncomingCall {
   }
 
   void sendHeaders(Runnable send) {
-    reply(NO_DATA, send);
+    reply(() -> 0, send);
   }
 
   void sendMessage(Object message, Runnable send) {
@@ -132,7 +132,7 @@ final class IncomingCall {
   }
 
   void close(Runnable send) {
-    sendReply(NO_DATA, () -> write(send, true));
+    sendReply(() -> 0, () -> write(send, true));
   }
 
   private void sendReply(IntSupplier sizeBytes, Runnable write) {
@@ -187,6 +187,12 @@ final class IncomingCall {
           CompletableFuture.delayedExecutor(Dialer.USER_TIMEOUT_MS, TimeUnit.MILLISECONDS)
               .execute(IncomingCall.this::abort);
           return false;
+        }
+        if (link != null && state == Link.State.OPEN && link.latency().isPositive()) {
+          var due = Deadline.after(link.latency());
+          held.add(() -> Uninterruptibles.sleepUninterruptibly(due.remaining()));
+          delayed = true;
+          startDraining();
         }
         delayed |= state == Link.State.HOLDING;
         if (delayed) return !held.add(event);

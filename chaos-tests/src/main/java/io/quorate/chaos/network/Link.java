@@ -34,6 +34,9 @@ public final class Link {
   private final Set<Connection> blocked = EnumSet.noneOf(Connection.class);
 
   @GuardedBy("this")
+  private Duration latency = Duration.ZERO;
+
+  @GuardedBy("this")
   private boolean dropsLargePackets;
 
   /** The TCP connections that have lost a large packet, and when their sender closes them. */
@@ -61,6 +64,11 @@ public final class Link {
     state = State.HOLDING;
   }
 
+  /** Delays each message by a fixed time, until {@link #release}. */
+  public synchronized void delay(Duration time) {
+    latency = time;
+  }
+
   /**
    * Until {@link #release}, silently discards everything on the connections of one kind that this
    * link's sender opens, as a firewall does. This includes the replies, but not the connections
@@ -84,6 +92,7 @@ public final class Link {
     List<Runnable> actions;
     synchronized (this) {
       state = State.OPEN;
+      latency = Duration.ZERO;
       blocked.clear();
       dropsLargePackets = false;
       stalled.clear();
@@ -107,6 +116,10 @@ public final class Link {
 
   synchronized void remember(String kind, Runnable resend) {
     lastRequests.put(kind, resend);
+  }
+
+  synchronized Duration latency() {
+    return latency;
   }
 
   synchronized boolean blocks(Connection connection) {

@@ -18,6 +18,9 @@ import java.util.stream.Stream;
  * the whole JVM, and thus also the clients that have discovered these names. Thread-safe.
  */
 public final class NameServer {
+  /** How long the JVM caches the result of a lookup, as in a node's own process. */
+  public static final Duration CACHE_TTL = Duration.ofSeconds(1);
+
   /** The time after which glibc gives up on a silent server. */
   private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(10);
 
@@ -60,10 +63,11 @@ public final class NameServer {
   public static final class Provider extends InetAddressResolverProvider {
     @Override
     public InetAddressResolver get(Configuration configuration) {
-      // Cache as briefly as a node in its own process does. The JDK reads these properties once.
-      System.setProperty("networkaddress.cache.ttl", "1");
-      Security.setProperty("networkaddress.cache.ttl", "1");
-      Security.setProperty("networkaddress.cache.negative.ttl", "1");
+      // The JDK reads these properties once, after this call.
+      var ttl = Long.toString(CACHE_TTL.toSeconds());
+      System.setProperty("networkaddress.cache.ttl", ttl);
+      Security.setProperty("networkaddress.cache.ttl", ttl);
+      Security.setProperty("networkaddress.cache.negative.ttl", ttl);
       var system = configuration.builtinResolver();
       return new InetAddressResolver() {
         @Override
