@@ -31,6 +31,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntFunction;
@@ -403,14 +404,23 @@ public final class SnapshotFetcher implements AutoCloseable {
     String id = staging.manifest().id();
     var factory = NodeThreads.platform().name("snapshot-download-", 0).factory();
     try (var executor = Executors.newFixedThreadPool(threads, factory)) {
+      var failed = new AtomicBoolean();
       var downloads = new ExecutorCompletionService<ManifestFile>(executor);
       try {
         for (ManifestFile file : files) {
           var _ =
               downloads.submit(
                   () -> {
-                    new FileDownload(staging, file, this::onReceived)
-                        .run(offset -> source.read(address, id, file.name(), offset));
+                    // After a failure, the next download would be interrupted and wasted.
+                    try {
+                      if (!failed.get()) {
+                        new FileDownload(staging, file, this::onReceived)
+                            .run(offset -> source.read(address, id, file.name(), offset));
+                      }
+                    } catch (IOException | RuntimeException e) {
+                      failed.set(true);
+                      throw e;
+                    }
                     return file;
                   });
         }
