@@ -100,6 +100,22 @@ class PartialFaultsIT {
   }
 
   @Test
+  void replicasStayReadyWhileThePrimarysEntriesDoNotArrive() {
+    start(builder().primary("semi-sync"));
+    var replicas = cluster.nodes().stream().filter(node -> node != leader).toList();
+    replicas.forEach(replica -> link(leader, replica).block(Connection.ENTRIES));
+    assertTrue(availability.attempt().isPresent());
+    Await.until(
+        "the replicas notice that they lack entries",
+        Cluster.TIMEOUT,
+        () ->
+            replicas.stream().allMatch(it -> it.direct().status(Cluster.TIMEOUT).getCannotAppend()),
+        cluster::describe);
+    awaitTruth(Set.of(leader), Deadline.after(BOUND));
+    cluster.network().heal();
+  }
+
+  @Test
   void aLeaderWhosePeerPortIsUnreachableGivesWay() {
     start(builder());
     cluster.followers().forEach(follower -> link(follower, leader).block(Connection.PEER));

@@ -33,7 +33,8 @@ import java.util.stream.Stream;
  *
  * <ul>
  *   <li>{@code /readyz} succeeds only if a linearizable read on that node does, and always then
- *       unless a fault impairs the node. Witnesses are exempt.
+ *       unless a fault impairs the node. Witnesses are exempt, and an appointed primary without its
+ *       write quorum needs to serve only weaker reads.
  *   <li>{@code /writable} succeeds only if a write that is sent to that node does.
  *   <li>{@code /livez} fails if, and only if, the node has a blocked thread.
  *   <li>The status is writable only if some node accepts a write. It is not healthy while a member
@@ -44,6 +45,12 @@ import java.util.stream.Stream;
  */
 public final class TruthfulnessCheck implements AutoCloseable {
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(5);
+
+  /**
+   * A node stays ready for this long without a read. The read can need that time, because a
+   * forwarded write that never arrives blocks the connection to the leader until it is replaced.
+   */
+  private static final Duration READY_READ_TIMEOUT = Duration.ofSeconds(3);
 
   /** A comparison is not atomic, so a single one can be wrong while the cluster changes. */
   private static final int COMPARISONS = 2;
@@ -141,11 +148,23 @@ public final class TruthfulnessCheck implements AutoCloseable {
 
   private static void compareReadiness(Sample sample, boolean impaired, List<String> errors) {
     if (sample.readFailure.isPresent()) {
-      if (isOk(sample.readyz)) {
+      if (isOk(sample.readyz) && !isPrimaryWithoutQuorum(sample)) {
         errors.add(sample.node + " is ready, but a read failed: " + sample.readFailure.get());
       }
     } else if (!isOk(sample.readyz) && !impaired) {
       errors.add(sample.node + " serves reads, but /readyz returned " + sample.readyz);
+    }
+  }
+
+  private static boolean isPrimaryWithoutQuorum(Sample sample) {
+    var direct = sample.node.direct();
+    try {
+      var status = direct.status(REQUEST_TIMEOUT);
+      var _ = direct.get("truthfulness/weak", Consistency.EVENTUAL, REQUEST_TIMEOUT);
+      return status.getRaftConfiguration().getVoterIdsList().equals(List.of(status.getNodeId()))
+          && sample.writeFailure.isPresent();
+    } catch (StatusRuntimeException e) {
+      return false;
     }
   }
 
@@ -193,7 +212,8 @@ public final class TruthfulnessCheck implements AutoCloseable {
     var writable = probe(node, "/writable");
     var key = "truthfulness/" + node;
     var write = failureOf(() -> direct.put(key, AvailabilityCheck.largeValue(), REQUEST_TIMEOUT));
-    var read = failureOf(() -> direct.get(key, Consistency.LINEARIZABLE, REQUEST_TIMEOUT));
+    var readTimeout = isOk(readyz.join()) ? READY_READ_TIMEOUT : REQUEST_TIMEOUT;
+    var read = failureOf(() -> direct.get(key, Consistency.LINEARIZABLE, readTimeout));
     return new Sample(node, livez.join(), readyz.join(), writable, read.join(), write.join());
   }
 

@@ -74,7 +74,7 @@ public record MemberHealth(
   }
 
   private Optional<String> incompleteReason() {
-    Optional<String> recovery = replicator.recoveryReason();
+    Optional<String> recovery = replicator.unreadableReason();
     if (recovery.isPresent()) {
       return recovery;
     }

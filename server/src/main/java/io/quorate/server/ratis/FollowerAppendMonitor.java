@@ -33,6 +33,7 @@ final class FollowerAppendMonitor implements ServerInterceptor {
   static final Duration MISMATCH_GRACE = Duration.ofSeconds(1);
 
   static final String MISMATCH = "the log of this node does not match the leader's yet";
+  static final String MISSING_ENTRIES = "entries that the leader has sent have not arrived";
 
   private static final Logger LOG = LoggerFactory.getLogger(FollowerAppendMonitor.class);
 
@@ -82,10 +83,13 @@ final class FollowerAppendMonitor implements ServerInterceptor {
     if (failure != null) {
       return Optional.of("this node cannot append to its log: " + failure);
     }
+    if (!everMatched) {
+      return Optional.of(MISMATCH);
+    }
     boolean mismatchPersists =
         mismatchSinceNanos != null
             && nanoTime.getAsLong() - mismatchSinceNanos > MISMATCH_GRACE.toNanos();
-    return everMatched && !mismatchPersists ? Optional.empty() : Optional.of(MISMATCH);
+    return mismatchPersists ? Optional.of(MISSING_ENTRIES) : Optional.empty();
   }
 
   /**

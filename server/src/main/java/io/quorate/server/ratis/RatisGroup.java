@@ -446,17 +446,22 @@ public final class RatisGroup implements Replicator, AutoCloseable {
         : appendMonitor.blockedReason();
   }
 
-  /**
-   * Returns why this node must not report ready or count as a healthy member, or empty if Raft
-   * gives no reason.
-   */
+  /** Returns why this node must not count as a healthy member, or empty if Raft gives no reason. */
   public Optional<String> recoveryReason() {
     return selfCheck.failure().or(this::appendBlockedReason);
   }
 
+  /**
+   * Returns the {@link #recoveryReason} if it also prevents reads. Missing entries do so only once
+   * they are committed, which a read index shows.
+   */
+  public Optional<String> unreadableReason() {
+    return recoveryReason().filter(it -> !it.equals(FollowerAppendMonitor.MISSING_ENTRIES));
+  }
+
   /** Returns whether this node is recovering for a reason that cannot be the leader's fault. */
   public boolean hasLocalRecoveryReason() {
-    return recoveryReason().filter(it -> !it.equals(FollowerAppendMonitor.MISMATCH)).isPresent();
+    return unreadableReason().filter(it -> !it.equals(FollowerAppendMonitor.MISMATCH)).isPresent();
   }
 
   /**

@@ -12,6 +12,7 @@ import io.quorate.server.raft.Consensus;
 import io.quorate.server.storage.state.LocalState;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -125,9 +126,13 @@ public final class ExpiryProposer implements AutoCloseable {
       return false;
     }
     long startNanos = System.nanoTime();
-    proposer
-        .propose(command, Deadline.after(PROPOSAL_TIMEOUT))
-        .get(PROPOSAL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    try {
+      proposer
+          .propose(command, Deadline.after(PROPOSAL_TIMEOUT))
+          .get(PROPOSAL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (TimeoutException e) {
+      return false; // The health monitor reports why nothing commits.
+    }
     TimeUnit.NANOSECONDS.sleep(System.nanoTime() - startNanos);
     return true;
   }
