@@ -7,6 +7,7 @@ import io.quorate.proto.v1.HealthFault;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.concurrent.ThreadProgress;
+import io.quorate.server.raft.ElectionTimeout;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Role;
 import io.quorate.server.ratis.RaftLogProgress;
@@ -30,6 +31,7 @@ import org.slf4j.LoggerFactory;
  * Finds this member's faults, and acts on those that concern leadership. A fault is work that has
  * been pending for the progress timeout without getting any further. That timeout is four times the
  * current minimum election timeout, so it grows on a busy machine, and at least the disk's timeout.
+ * Late heartbeats do not extend it, because a faulty leader would then delay its own replacement.
  *
  * <p>The thread {@code quorate-health} polls. Any thread may read the faults, without a lock.
  */
@@ -92,7 +94,7 @@ public final class HealthMonitor implements AutoCloseable {
     this.reads = reads;
     this.requestElection = requestElection;
     this.assessment = new LeaderAssessment(replicator.self(), watchdog.stuckTimeout());
-    this.timeout = currentTimeout();
+    this.timeout = timeoutFor(replicator.localElectionTimeout());
     watchdog.watch("monitors health", polls);
   }
 
@@ -154,8 +156,8 @@ public final class HealthMonitor implements AutoCloseable {
     return pending.multipliedBy(3).compareTo(timeout) > 0;
   }
 
-  private Duration currentTimeout() {
-    return Comparators.max(replicator.electionTimeout().min().multipliedBy(4), disk.timeout());
+  private Duration timeoutFor(ElectionTimeout election) {
+    return Comparators.max(election.min().multipliedBy(4), disk.timeout());
   }
 
   private void poll() {
@@ -168,7 +170,7 @@ public final class HealthMonitor implements AutoCloseable {
   }
 
   private void poll(Leadership leadership, long nowNanos) {
-    timeout = currentTimeout();
+    timeout = timeoutFor(replicator.localElectionTimeout());
     RaftLogProgress.Positions log = replicator.log().positions();
     report =
         HealthReport.newBuilder()
@@ -181,7 +183,7 @@ public final class HealthMonitor implements AutoCloseable {
     found.addAll(links.poll(currentReport(), due, timeout, nowNanos));
     polledFaults = List.copyOf(found);
     if (due || reads.isFailing()) {
-      reads.start(timeout);
+      reads.start(timeoutFor(replicator.electionTimeout()));
     }
     if (!reads.hasRead() && replicator.hasLeaderContact()) {
       task.wakeIn(RETRY_INTERVAL);

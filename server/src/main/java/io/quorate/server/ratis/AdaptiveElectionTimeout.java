@@ -45,6 +45,9 @@ final class AdaptiveElectionTimeout {
   private final Peak startup;
   private volatile Peak peak;
 
+  /** The peak of all observations except late heartbeats. */
+  private volatile Peak localPeak;
+
   @GuardedBy("this")
   private long heartbeatTerm = -1;
 
@@ -77,6 +80,7 @@ final class AdaptiveElectionTimeout {
     this.maxFactor = limit.toNanos() * 1.0 / configured.max().toNanos();
     this.startup = new Peak(maxFactor, Reason.STARTUP, jvmStartNanos);
     this.peak = startup;
+    this.localPeak = startup;
   }
 
   /**
@@ -144,11 +148,22 @@ final class AdaptiveElectionTimeout {
     if (limited >= peak.factorAt(nowNanos)) {
       peak = new Peak(limited, reason, nowNanos);
     }
+    if (reason != Reason.LATE_HEARTBEATS && limited >= localPeak.factorAt(nowNanos)) {
+      localPeak = new Peak(limited, reason, nowNanos);
+    }
   }
 
   /** Returns the timeouts that apply at the given {@link System#nanoTime}. Does not block. */
   ElectionTimeout at(long nowNanos) {
-    Peak last = peak;
+    return at(peak, nowNanos);
+  }
+
+  /** Returns the timeouts that would apply if no heartbeat had been late. Does not block. */
+  ElectionTimeout localAt(long nowNanos) {
+    return at(localPeak, nowNanos);
+  }
+
+  private ElectionTimeout at(Peak last, long nowNanos) {
     double factor = last.factorAt(nowNanos);
     return factor <= 1
         ? configured

@@ -209,6 +209,12 @@ public final class ElectionMonitor {
     return timeout.at(nowNanos);
   }
 
+  ElectionTimeout localTimeout() {
+    long nowNanos = System.nanoTime();
+    pauses.catchUp(nowNanos);
+    return timeout.localAt(nowNanos);
+  }
+
   /**
    * Returns the timeouts for Ratis. They are twice as long on a witness and during a log replay, so
    * that other nodes start an election first. The first leader waits for its majority for the grace

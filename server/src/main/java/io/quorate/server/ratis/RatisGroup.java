@@ -534,6 +534,11 @@ public final class RatisGroup implements Replicator, AutoCloseable {
     return elections.timeout();
   }
 
+  /** Returns the election timeouts without the extension that late heartbeats cause. */
+  public ElectionTimeout localElectionTimeout() {
+    return elections.localTimeout();
+  }
+
   @Override
   public long matchIndex(String peer) {
     return tracker.matchIndex(peer);

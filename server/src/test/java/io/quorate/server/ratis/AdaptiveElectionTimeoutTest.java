@@ -57,6 +57,15 @@ class AdaptiveElectionTimeoutTest {
   }
 
   @Test
+  void lateHeartbeatsDoNotExtendTheLocalTimeouts() {
+    assertEquals(Reason.LATE_HEARTBEATS, delay(100, Reason.LATE_HEARTBEATS).reason());
+    assertEquals(CONFIGURED, timeout.localAt(nanos));
+
+    assertEquals(Reason.LATE_HEARTBEATS, delay(50, Reason.SCHEDULING_DELAY).reason());
+    assertEquals(extended(300, Reason.SCHEDULING_DELAY), timeout.localAt(nanos));
+  }
+
+  @Test
   void aSlowStartDoesNotUseUpTheTimeAtTheLimit() {
     nanos = HOLD.plus(HALF_LIFE).toNanos();
     timeout.onReplication(nanos);
