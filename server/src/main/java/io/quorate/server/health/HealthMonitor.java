@@ -226,7 +226,9 @@ public final class HealthMonitor implements AutoCloseable {
         faults.add(stage.kind().fault(reason, stalled));
       }
     }
-    if (log.slowBytes() != slowBytes
+    // A paused follower has caused the link faults that the leader now reports.
+    if ((clock.wasPaused() && !leads)
+        || log.slowBytes() != slowBytes
         || disk.fault().isPresent()
         || isLate(disk.writeTime(), disk.timeout())
         || watchdog.fault(timeout.dividedBy(3)).isPresent()
