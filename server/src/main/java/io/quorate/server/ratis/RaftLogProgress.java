@@ -183,6 +183,12 @@ public final class RaftLogProgress implements RetainedLog {
     return true;
   }
 
+  /** Returns whether the log is open. If it closes during a call, that call can throw. */
+  public boolean isOpen() {
+    RaftServer.Division current = division.current();
+    return current != null && current.getRaftLog().isOpened();
+  }
+
   /** Returns the position of the last entry that this node knows to be committed or has applied. */
   public TermIndex committed() {
     TermIndex applied = state.applied();

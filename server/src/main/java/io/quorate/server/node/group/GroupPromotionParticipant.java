@@ -5,6 +5,7 @@ import io.quorate.command.Entry;
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.EffectiveReplicationMode;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.QuorumCalculator;
@@ -84,7 +85,14 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
   public Optional<ParticipantState> participantState() throws IOException {
     Optional<Group> open = lifecycle.current();
     if (open.isPresent()) {
-      return Optional.of(withMode(stateOf(open.get())));
+      try {
+        return Optional.of(withMode(stateOf(open.get())));
+      } catch (IllegalStateException e) {
+        if (open.get().core.replicator.log().isOpen()) {
+          throw e;
+        }
+        throw RequestException.unavailable("the Raft member has just stopped");
+      }
     }
     Optional<GroupSpec> entered = directory.enteredGroup();
     return entered.isEmpty()
