@@ -140,6 +140,7 @@ final class ConnectionLimiter implements ProtocolNegotiator {
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
+      AcceptThrottle.install(context.channel());
       // Closing through this context bypasses gRPC's handlers, which would start a graceful
       // shutdown and wait for the client.
       close =

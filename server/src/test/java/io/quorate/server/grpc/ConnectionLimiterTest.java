@@ -12,6 +12,11 @@ import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.quorate.server.config.ClientLimits;
 import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.storage.disk.FileDescriptorBudget;
@@ -21,6 +26,8 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -69,6 +76,54 @@ class ConnectionLimiterTest {
         client.getOutputStream().write(NO_SETTINGS.getBytes(US_ASCII));
         awaitSettingsAck(client);
       }
+    }
+  }
+
+  @Test
+  void acceptsNoMoreConnectionsThanTheEventLoopsCanSetUp() throws Exception {
+    var acceptor = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+    var worker = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+    var listener = new NioServerSocketChannel();
+    var accepted = new AtomicLong();
+    listener
+        .pipeline()
+        .addLast(
+            new ChannelInboundHandlerAdapter() {
+              @Override
+              public void channelRead(ChannelHandlerContext context, Object connection) {
+                accepted.incrementAndGet();
+                context.fireChannelRead(connection);
+              }
+            });
+    var files = new FileDescriptorBudget(() -> 10_000, open::get, nanos::get);
+    var throttled =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+            .bossEventLoopGroup(acceptor)
+            .workerEventLoopGroup(worker)
+            .channelFactory(() -> listener)
+            .protocolNegotiator(new ConnectionLimiter(files, TransportSecurity.DISABLED, 1000))
+            .build()
+            .start();
+    var busy = new CompletableFuture<Void>();
+    var sockets = new ArrayList<>(List.of(connect(throttled.getPort())));
+    try {
+      handshake(sockets.getFirst());
+      worker.execute(busy::join);
+      while (sockets.size() < 100) {
+        sockets.add(connect(throttled.getPort()));
+      }
+      await().until(() -> !listener.config().isAutoRead() || accepted.get() == sockets.size());
+      assertTrue(accepted.get() < 2 * AcceptThrottle.MAX_WAITING, "accepted " + accepted);
+      busy.complete(null);
+      handshake(sockets.getLast());
+    } finally {
+      busy.complete(null);
+      for (Socket socket : sockets) {
+        socket.close();
+      }
+      throttled.shutdownNow().awaitTermination();
+      var _ = worker.shutdownGracefully();
+      var _ = acceptor.shutdownGracefully();
     }
   }
 
