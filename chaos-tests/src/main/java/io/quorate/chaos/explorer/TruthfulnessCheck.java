@@ -162,7 +162,9 @@ public final class TruthfulnessCheck implements AutoCloseable {
       var status = direct.status(REQUEST_TIMEOUT);
       var _ = direct.get("truthfulness/weak", Consistency.EVENTUAL, REQUEST_TIMEOUT);
       return status.getRaftConfiguration().getVoterIdsList().equals(List.of(status.getNodeId()))
-          && sample.writeFailure.isPresent();
+          && sample.writeFailure.isPresent()
+          && status.getFaultsList().stream()
+              .anyMatch(fault -> Set.of("write_quorum", "read").contains(fault.getKind()));
     } catch (StatusRuntimeException e) {
       return false;
     }
