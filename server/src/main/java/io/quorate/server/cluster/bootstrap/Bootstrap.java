@@ -6,6 +6,7 @@ import io.quorate.proto.internal.v1.Identity;
 import io.quorate.proto.internal.v1.JoinReply;
 import io.quorate.proto.internal.v1.JoinRequest;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.api.UnresolvedHostException;
@@ -59,10 +60,11 @@ public final class Bootstrap {
   private volatile boolean confirmed;
 
   /**
-   * The {@link System#nanoTime} until which a node that is configured as the only initial member
-   * waits to be contacted by an existing cluster before it bootstraps a new one.
+   * The time until which a node that is configured as the only initial member waits to be contacted
+   * by an existing cluster before it bootstraps a new one.
    */
-  private volatile long listenDeadlineNanos = System.nanoTime();
+  private volatile CompletableFuture<Deadline> listenDeadline =
+      CompletableFuture.completedFuture(Deadline.after(Duration.ZERO));
 
   /** The latest response from {@code replication.primary_address}, or null if there was none. */
   private volatile @Nullable HelloReply primaryAddressReply;
@@ -87,7 +89,13 @@ public final class Bootstrap {
    *     before it bootstraps a new one
    */
   public void onListening(Duration timeout) {
-    listenDeadlineNanos = System.nanoTime() + timeout.toNanos();
+    if (!timeout.isZero() && profile.bootstrapsAlone() && identity.enteredGroup().isEmpty()) {
+      // A new JVM can need longer than the timeout for its first call, so the node calls itself.
+      listenDeadline =
+          client
+              .hello(profile.grpc(), HelloRequest.getDefaultInstance(), JOIN_TIMEOUT)
+              .handle((_, _) -> Deadline.after(timeout));
+    }
   }
 
   /**
@@ -138,10 +146,9 @@ public final class Bootstrap {
     while (profile.bootstrapsAlone()
         && profile.allowBootstrap()
         && state.inviter().isEmpty()
-        && System.nanoTime() - listenDeadlineNanos < 0) {
-      if (listenDeadlineNanos - System.nanoTime()
-          // Log the wait only if it is long enough for an operator to notice.
-          > HELLO_TIMEOUT.toNanos()) {
+        && !listenDeadline.join().isPast()) {
+      // Log the wait only if it is long enough for an operator to notice.
+      if (listenDeadline.join().remaining().compareTo(HELLO_TIMEOUT) > 0) {
         reportWaiting(
             "the data directory is empty; waiting for an existing cluster to contact this node, and"
                 + " bootstrapping a new cluster if none does within membership.bootstrap_delay");

@@ -6,15 +6,18 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.proto.internal.v1.HelloReply;
 import io.quorate.proto.internal.v1.HelloRequest;
 import io.quorate.proto.internal.v1.Identity;
 import io.quorate.proto.internal.v1.JoinReply;
+import io.quorate.proto.internal.v1.JoinRequest;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.cluster.FakeNetwork;
 import io.quorate.server.cluster.FakeReplicator;
 import io.quorate.server.cluster.NodeProfile;
+import io.quorate.server.peer.DiscoveryClient;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Role;
@@ -25,10 +28,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -364,6 +369,35 @@ class BootstrapTest {
       n1.state.onPeerConnected("group", "n2:0");
       assertEquals("group", started.get(20, TimeUnit.SECONDS).groupId());
     }
+  }
+
+  @Test
+  void theBootstrapDelayStartsOnlyOnceThePortHasServedACall() {
+    var firstCall = new CompletableFuture<HelloReply>();
+    var slow =
+        new DiscoveryClient() {
+          @Override
+          public CompletableFuture<HelloReply> hello(
+              String to, HelloRequest request, Duration timeout) {
+            return firstCall;
+          }
+
+          @Override
+          public CompletableFuture<JoinReply> join(
+              String to, JoinRequest request, Duration timeout) {
+            return network.join(to, request, timeout);
+          }
+        };
+    NodeProfile profile = BootstrapDecisionTest.profile("n1", "n1");
+    var identity = new FakeIdentity("new", false);
+    var bootstrap = new Bootstrap(profile, identity, new BootstrapState(profile, identity), slow);
+    bootstrap.onListening(Duration.ofNanos(1));
+    var started = new FutureTask<>(bootstrap::run);
+    Thread starting = Thread.ofPlatform().daemon().start(started);
+    await().until(() -> started.isDone() || starting.getState() == Thread.State.WAITING);
+    assertEquals(Optional.empty(), identity.enteredGroup());
+    firstCall.complete(HelloReply.getDefaultInstance());
+    await().until(() -> identity.enteredGroup().isPresent());
   }
 
   @Test
