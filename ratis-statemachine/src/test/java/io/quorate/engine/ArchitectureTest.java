@@ -70,6 +70,16 @@ class ArchitectureTest {
         .check(CLASSES);
   }
 
+  /** Lucene's sums depend on the CPU, and on whether the node was started with the Vector API. */
+  @Test
+  void stateAndScoresDoNotDependOnSimdArithmetic() {
+    noClasses()
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage("org.apache.lucene..", "jdk.incubator.vector..")
+        .check(CLASSES);
+  }
+
   @Test
   void featuresDoNotDependOnEachOther() {
     slices()
