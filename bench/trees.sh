@@ -66,25 +66,29 @@ build_head() {
   build_tree "$root" bench || die "failed to build this tree; see the output above"
 }
 
-# Succeeds if both the launcher and the JVM accept a tree's class archive.
-has_class_archive() { # TREE
-  env -C "$1/cli/target" sha256sum -c server.jsa.sha256 &&
-    "$LAB_JAVA" "@$1/cli/server.options" -Xmx512m -Xshare:on -XX:SharedArchiveFile="$1/cli/target/server.jsa" -jar "$1/cli/target/quorate.jar" version
+# Succeeds if both the launcher and the JVM accept a tree's class archive, and its linked AOT cache unless the tree is too old for one.
+has_class_caches() { # TREE
+  local target=$1/cli/target options
+  env -C "$target" sha256sum -c server.jsa.sha256 &&
+    "$LAB_JAVA" "@$1/cli/server.options" -Xmx512m -Xshare:on -XX:SharedArchiveFile="$target/server.jsa" -jar "$target/quorate.jar" version || return
+  grep -qF server.aot "$1/quorate" || return 0
+  mapfile -t options < <(grep -e ^- "$1/cli/server.options" | grep -vF jdk.incubator.vector)
+  "$LAB_JAVA" "${options[@]}" -Xmx512m -XX:AOTMode=on -XX:AOTCache="$target/server.aot" -jar "$target/quorate.jar" version
 }
 
 # Records a built tree's classes as its release build does, so that its nodes start as they would from a package.
 record_classes() { # TREE
   grep -qE 'server\.(jsa|aot)' "$1/quorate" || return 0 # the oldest packages have no class cache
-  ! has_class_archive "$1" >/dev/null 2>&1 || return 0
+  ! has_class_caches "$1" >/dev/null 2>&1 || return 0
   echo "$script: recording the classes of $1 ..." >&2
   rm -f "$1"/cli/target/server.{jsa,aot}
   local jar=$1/cli/target/quorate.jar log=$work/data/classes.log
   local record=("$1/deploy/build/record-classes" "$LAB_JAVA" "$jar" ../server.options)
-  # Older trees use an AOT cache.
+  # Older trees use only an AOT cache, without linked classes.
   [ -x "${record[0]}" ] || record=("$LAB_JAVA" @../server.options -Xmx512m -XX:TieredStopAtLevel=1 -XX:-AOT{RecordTraining,ClassLinking,AdapterCaching}
     -XX:AOTCacheOutput=server.aot -cp "$jar" io.quorate.harness.local.AotTrainingRun server.aot)
   run env -C "$1/cli/target" "${record[@]}" >"$log" 2>&1 || die "failed to record the classes of $1; see $log"
-  [ -e "$1/cli/target/server.aot" ] || has_class_archive "$1" >>"$log" 2>&1 || die "the class archive of $1 is unusable; see $log"
+  [ ! -x "$1/deploy/build/record-classes" ] || has_class_caches "$1" >>"$log" 2>&1 || die "a class cache of $1 is unusable; see $log"
   rm "$log"
 }
 
@@ -130,7 +134,7 @@ production_environment() { # TREE
   if grep -qs "$sizing" "$1/quorate"; then
     # The options depend only on the budget, but the configuration must be complete.
     options="$(QUORATE_JVM_OPTS="$options ${QUORATE_JVM_OPTS:-}" "$LAB_JAVA" -cp "$1/cli/target/quorate.jar" "$sizing" \
-      --set node.name=n1 --set node.data_dir="$work/data/n1" --set members=n1=127.0.0.1:7400) $options"
+      --set node.name=n1 --set node.data_dir="$work/data/n1" --set members=n1=127.0.0.1:7400 | sed -n 1p) $options"
   fi
   # Restore two defaults of glibc, which `quorate up` changes in older versions.
   printf '%s\n' MALLOC_TOP_PAD_=131072 GLIBC_TUNABLES=glibc.malloc.hugetlb=0

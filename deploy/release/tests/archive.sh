@@ -36,8 +36,10 @@ fails grep -E 'UnsatisfiedLinkError|NoClassDefFoundError|native library' root/ho
 step "no native library was extracted"
 prints '^$' find root/home root/tmp -name '*.so'
 
-step "the JVM accepts both class caches at their new location"
+step "the JVM accepts all class caches at their new location"
 home="/opt/any directory/lib/quorate"
 java=(inside "$home/runtime/bin/java")
 prints '^.*quorate [0-9]' "${java[@]}" "@$home/commands.options" -XX:AOTMode=on "-XX:AOTCache=$home/commands.aot" -jar "$home/quorate.jar" version
 prints '^.*quorate [0-9]' "${java[@]}" "@$home/server.options" -Xshare:on "-XX:SharedArchiveFile=$home/server.jsa" -jar "$home/quorate.jar" version
+mapfile -t options < <(grep -e ^- "root$home/server.options" | grep -vF jdk.incubator.vector)
+prints '^quorate [0-9]' "${java[@]}" "${options[@]}" -XX:AOTMode=on "-XX:AOTCache=$home/server.aot" -jar "$home/quorate.jar" version

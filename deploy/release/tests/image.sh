@@ -34,12 +34,15 @@ buildah commit --quiet --rm "$base" base
 buildah bud --quiet --isolation chroot --pull-never --build-arg BASE_IMAGE=localhost/base \
   -f "$project/deploy/Containerfile" -t docker.io/library/quorate "$tree"
 
-step "the image runs as user 7400, and the JVM accepts the CDS archive"
+step "the image runs as user 7400, and the JVM accepts the class caches"
 run() { podman run --rm --network none --read-only --tmpfs /tmp:noexec "$@"; }
 prints '^7400$' run --entrypoint id quorate -u
 prints '^quorate [0-9]' run quorate version
 prints 'quorate [0-9]' run --workdir /usr/lib/quorate --entrypoint runtime/bin/java quorate \
   @server.options -Xshare:on -XX:SharedArchiveFile=server.jsa -jar quorate.jar version
+mapfile -t options < <(grep -e ^- "$tree/lib/quorate/server.options" | grep -vF jdk.incubator.vector)
+prints '^quorate [0-9]' run --workdir /usr/lib/quorate --entrypoint runtime/bin/java quorate \
+  "${options[@]}" -XX:AOTMode=on -XX:AOTCache=server.aot -jar quorate.jar version
 
 podman system service --time 0 "$DOCKER_HOST" &>podman.log &
 await test -S /run/podman.sock

@@ -82,6 +82,7 @@ step "systemd restarts a node that crashed"
 on 2 systemctl kill --signal KILL quorate
 await prints '^1$' property 2 NRestarts
 await quorate status --check
+on 2 grep -q /server.aot "/proc/$(property 2 MainPID)/maps"
 
 step "a rolling upgrade of the package loses no write"
 dpkg-deb --raw-extract "$deb" newer

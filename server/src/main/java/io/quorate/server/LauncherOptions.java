@@ -9,20 +9,21 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Prints the JVM options that follow from a node's memory budget. A JVM cannot change its maximum
- * heap size, so the launcher script runs this class in a short-lived JVM before it starts the
- * server.
+ * Prints the JVM options that follow from a node's memory budget, and the node's data directory. A
+ * JVM cannot change its maximum heap size or its modules, so the launcher script runs this class in
+ * a short-lived JVM before it starts the server.
  */
 public final class LauncherOptions {
   private LauncherOptions() {}
 
-  /** Takes the arguments of {@code quorate server}, and prints the options on one line. */
+  /** Takes the arguments of {@code quorate server}, and prints the lines of {@link #of}. */
   public static void main(String[] arguments) {
-    System.out.println(String.join(" ", of(List.of(arguments), System.getenv())));
+    of(List.of(arguments), System.getenv()).forEach(System.out::println);
   }
 
   /**
-   * Returns no options if the configuration is invalid, because the server reports the problems.
+   * Returns a line with the options, and a line with the data directory if the configuration is
+   * valid. The server reports any problems.
    */
   static List<String> of(List<String> arguments, Map<String, String> environment) {
     var parsed = ServerArguments.parse(arguments);
@@ -33,12 +34,13 @@ public final class LauncherOptions {
     }
     var process = ProcessMemory.ofLauncher(environment);
     try {
-      return NodeConfig.load(file, environment, parsed.overrides(), process)
-          .memory()
-          .map(budget -> budget.jvmOptions(!process.hasFixedHeap()))
-          .orElse(List.of());
+      var config = NodeConfig.load(file, environment, parsed.overrides(), process);
+      var options = config.memory().map(budget -> budget.jvmOptions(!process.hasFixedHeap()));
+      return List.of(
+          String.join(" ", options.orElse(List.of())),
+          config.dataDir().toAbsolutePath().toString());
     } catch (ConfigException e) {
-      return process.hasFixedHeap() ? List.of() : process.unsizedOptions();
+      return List.of(process.hasFixedHeap() ? "" : String.join(" ", process.unsizedOptions()));
     }
   }
 }

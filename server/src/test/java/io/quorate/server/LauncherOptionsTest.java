@@ -1,13 +1,14 @@
 package io.quorate.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -82,19 +83,20 @@ class LauncherOptionsTest {
   @Test
   void aBudgetOfZeroLeavesTheOptionsToTheJvm() {
     assertEquals(
-        List.of(),
+        List.of("", directory.toString()),
         LauncherOptions.of(
             List.of("server", "--config", file, "--set", "memory.budget=0"), Map.of()));
   }
 
   @Test
   void invalidArgumentsAreLeftForTheServerToReport() {
-    var options = LauncherOptions.of(List.of("server", "--set", "nonsense=1", "--set"), Map.of());
-    assertTrue(options.contains("-Dquorate.heapFromBudget=true"), options::toString);
+    assertLinesMatch(
+        List.of(".* -Dquorate.heapFromBudget=true"),
+        LauncherOptions.of(List.of("server", "--set", "nonsense=1", "--set"), Map.of()));
   }
 
   private static List<String> heap(Map<String, String> environment, String... arguments) {
-    return LauncherOptions.of(List.of(arguments), environment).stream()
+    return Stream.of(LauncherOptions.of(List.of(arguments), environment).getFirst().split(" ", -1))
         .filter(option -> option.startsWith("-Xmx"))
         .toList();
   }

@@ -12,6 +12,9 @@ import io.quorate.chaos.cluster.CliRunner.Result;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.cli.ExitCode;
+import io.quorate.client.CollectionOptions;
+import io.quorate.client.DistanceMetric;
+import io.quorate.client.Document;
 import io.quorate.harness.os.Shell;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -19,6 +22,9 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Gatherers;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -109,6 +115,32 @@ class SettingsIT {
 
     Files.writeString(node.config(), "log.level: warn\n", APPEND);
     await().until(() -> run(node, "config log-level").out(), "n1  warn\n"::equals);
+    awaitWarnings(node);
+  }
+
+  @Test
+  void aVectorIndexNeedsARestartIfTheLauncherOmittedTheVectorApi() {
+    var cluster =
+        clusters.start(
+            Cluster.named("vector-api")
+                .nodes(1)
+                .mirror("m1", "n1")
+                .jvm(List.of("-Dquorate.vectorApiOmitted=true")));
+    cluster.start("m1");
+    var node = cluster.node(1);
+    var documents = node.client().collection("documents");
+    documents.create(CollectionOptions.vectors(1, DistanceMetric.EUCLIDEAN));
+    // These are enough documents for an index, which is built quickly because the vectors are
+    // equal.
+    IntStream.range(0, 2_000)
+        .mapToObj(i -> Document.of("d" + i, new float[] {1}, Map.of()))
+        .gather(Gatherers.windowFixed(500))
+        .forEach(documents::insert);
+    awaitWarnings(
+        node,
+        "m1, n1: a restart is pending to apply the Vector API (which speeds up vector indexes)");
+
+    documents.drop();
     awaitWarnings(node);
   }
 

@@ -20,7 +20,10 @@ import java.util.stream.Stream;
  * resource {@code server.options}, which the launcher script reads as {@code cli/server.options}.
  */
 public enum NodeJvmOptions {
-  /** The options of {@code quorate server} and {@code deploy/}, which the benchmarks also use. */
+  /**
+   * The options of the first start of {@code quorate server}, which the benchmarks also use. They
+   * always include the Vector API.
+   */
   PRODUCTION("server.jsa"),
 
   /**

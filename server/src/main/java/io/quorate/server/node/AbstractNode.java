@@ -77,7 +77,7 @@ public abstract class AbstractNode implements ServerNode, PolicyConfirmation.Api
       this.tracing = resources.add(Tracing.start(config, Version.TEXT));
       this.directory =
           resources.add(DataDirectory.open(config.dataDir(), config.cluster(), config.nodeName()));
-      this.configMonitor = resources.add(new ConfigMonitor(config, security));
+      this.configMonitor = resources.add(new ConfigMonitor(config, security, directory));
     } catch (RuntimeException e) {
       resources.close();
       throw e;

@@ -8,6 +8,7 @@ import io.quorate.server.config.MonitoringSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.logging.ProcessLogLevel;
 import io.quorate.server.security.TransportSecurity;
+import io.quorate.server.storage.datadir.DataDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,14 +20,17 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Follows the configuration files of a running node. It applies a changed {@code log.level}, and
- * reports the other changes as a pending restart. Thread-safe.
+ * reports the other changes as a pending restart. It also reports one if the node gets a vector
+ * index after the launcher has started it without the Vector API. Thread-safe.
  */
 final class ConfigMonitor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ConfigMonitor.class);
   private static final Duration INTERVAL = Duration.ofSeconds(1);
+  private static final String VECTOR_API = "the Vector API (which speeds up vector indexes)";
 
   private final NodeConfig running;
   private final TransportSecurity security;
+  private final DataDirectory directory;
   private final boolean rereadable;
   private final BackgroundTask task = new BackgroundTask("quorate-config", this::poll);
   private final AtomicBoolean reloadRequested = new AtomicBoolean();
@@ -38,9 +42,10 @@ final class ConfigMonitor implements AutoCloseable {
   private List<String> pending = List.of();
   private LogLevel configuredLevel;
 
-  ConfigMonitor(NodeConfig running, TransportSecurity security) {
+  ConfigMonitor(NodeConfig running, TransportSecurity security, DataDirectory directory) {
     this.running = running;
     this.security = security;
+    this.directory = directory;
     this.configuredLevel = running.get(MonitoringSettings.LOG_LEVEL);
     // A pipe, such as /dev/stdin, can be read only once.
     this.rereadable = running.files().stream().filter(Files::exists).allMatch(Files::isRegularFile);
@@ -67,12 +72,14 @@ final class ConfigMonitor implements AutoCloseable {
     if (rereadable && (changed || !problems.isEmpty())) {
       load(changed);
     }
-    status =
-        SettingsStatus.newBuilder()
-            .addAllPendingRestart(pending)
-            .setInvalid(!problems.isEmpty())
-            .setCheckedMs(nowMs)
-            .build();
+    var next = SettingsStatus.newBuilder().addAllPendingRestart(pending);
+    if (Boolean.getBoolean("quorate.vectorApiOmitted") && directory.hasVectorIndex()) {
+      next.addPendingRestart(VECTOR_API);
+      if (!status.getPendingRestartList().contains(VECTOR_API)) {
+        LOG.info("a restart is pending to apply {}", VECTOR_API);
+      }
+    }
+    status = next.setInvalid(!problems.isEmpty()).setCheckedMs(nowMs).build();
     if (requested) {
       security.poll();
       ProcessLogLevel.set(configuredLevel);

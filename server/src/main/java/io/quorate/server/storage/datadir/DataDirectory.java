@@ -512,6 +512,14 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     return enteredGroup().map(group -> groupDirectory(group.groupId()).authPolicy());
   }
 
+  /** Returns whether a vector index is on disk. The launcher script tests for the same files. */
+  public boolean hasVectorIndex() {
+    var data =
+        enteredGroup().map(group -> groupDirectory(group.groupId())).orElse(mirrorDirectory());
+    String[] indexes = data.root().resolve("vectors").toFile().list();
+    return indexes != null && indexes.length > 0;
+  }
+
   /** Returns the directory in which a mirror keeps its data, in the layout of a group. */
   public GroupDirectory mirrorDirectory() {
     return mirrorDirectory(root);
