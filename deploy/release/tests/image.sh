@@ -73,6 +73,7 @@ fails healthy "${others[1]}"
 compose start "$leader" "${others[0]}"
 for node in n1 n2 n3; do await healthy $node; done
 await client status --check
+prints '[0-9a-f]{64}' compose exec --no-TTY "$leader" ls /var/cache/quorate/launcher
 fails eval 'compose logs | grep -E "UnsatisfiedLinkError|native library"'
 compose down --volumes --remove-orphans
 

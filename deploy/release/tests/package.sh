@@ -83,6 +83,7 @@ on 2 systemctl kill --signal KILL quorate
 await prints '^1$' property 2 NRestarts
 await quorate status --check
 on 2 grep -q /server.aot "/proc/$(property 2 MainPID)/maps"
+[ -n "$(ls h2/var/cache/quorate/launcher)" ]
 
 step "a rolling upgrade of the package loses no write"
 dpkg-deb --raw-extract "$deb" newer
@@ -122,6 +123,7 @@ step "purging the package stops the node and keeps its data"
 on 1 dpkg --purge quorate
 fails on 1 systemctl is-active quorate
 [ ! -e h1/usr/lib/quorate ]
+[ ! -e h1/var/cache/quorate ]
 [ -n "$(ls h1/var/lib/quorate)" ]
 
 step "the archive replaces the package, with the commands in deploy/README.md"

@@ -112,6 +112,8 @@ env:
       fieldRef: {fieldPath: metadata.name}
   - name: QUORATE_ADVERTISE_HOST
     value: $(QUORATE_NODE_NAME).{{ include "quorate.peerDomain" . }}
+  - name: CACHE_DIRECTORY
+    value: /var/lib/quorate/cache
   {{- if .Values.tls.enabled }}
   - name: QUORATE_TLS_CERT_PATH
     value: /etc/quorate/tls/{{ ternary "tls.crt" "$(QUORATE_NODE_NAME).pem" .Values.tls.wildcard }}

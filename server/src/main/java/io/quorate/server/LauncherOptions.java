@@ -11,7 +11,8 @@ import java.util.Map;
 /**
  * Prints the JVM options that follow from a node's memory budget, and the node's data directory. A
  * JVM cannot change its maximum heap size or its modules, so the launcher script runs this class in
- * a short-lived JVM before it starts the server.
+ * a short-lived JVM before it starts the server. The script stores the result, so its function
+ * {@code fingerprint} must cover every input.
  */
 public final class LauncherOptions {
   private LauncherOptions() {}
