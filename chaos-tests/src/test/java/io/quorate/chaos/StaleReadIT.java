@@ -8,12 +8,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.StatusRuntimeException;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.chaos.network.Connection;
 import io.quorate.proto.v1.Consistency;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Reads from a deposed leader that has not yet noticed its partition. Ratis' own read index returns
@@ -26,7 +30,7 @@ class StaleReadIT {
   void deposedLeaderServesNoStaleRead() {
     var cluster =
         clusters.start(
-            Cluster.named("stale-read").inProcess().beforeStart(StaleReadIT::delayStepDown));
+            Cluster.named("stale-read").inProcess().beforeStart(it -> delayElections(it, "n1")));
     var old = cluster.node("n1");
     if (cluster.leader() != old) cluster.client().admin().transferLeadership("n1", Cluster.TIMEOUT);
     cluster.client().kv().put("key", "old");
@@ -49,10 +53,47 @@ class StaleReadIT {
     assertEquals("new", pending.join());
   }
 
-  /** Keeps n1 from stepping down during the test if it leads without a majority. */
-  private static void delayStepDown(Cluster cluster) {
+  @ParameterizedTest
+  @ValueSource(ints = {3, 4, 5})
+  void aFollowerAndTheLeaderServeReadsOnlyIfTheyAreAMajority(int voters) {
+    var cluster =
+        clusters.start(
+            Cluster.named("two-of-" + voters)
+                .nodes(voters)
+                .inProcess()
+                .beforeStart(
+                    it -> Stream.of("n1", "n2").forEach(name -> delayElections(it, name))));
+    var leader = cluster.node("n1");
+    var follower = cluster.node("n2");
+    if (cluster.leader() != leader) {
+      cluster.client().admin().transferLeadership("n1", Cluster.TIMEOUT);
+    }
+    cluster.client().kv().put("key", "old");
+    assertEquals("old", read(follower, Consistency.LINEARIZABLE, Cluster.TIMEOUT));
+    for (var inside : List.of("n1", "n2")) {
+      for (int outside = 3; outside <= voters; outside++) {
+        cluster.network().link(inside, "n" + outside).hold();
+        cluster.network().link("n" + outside, inside).hold();
+      }
+    }
+    if (voters == 3) {
+      // The leader can now ask no voter for its term.
+      cluster.network().link("n1", "n2").block(Connection.PEER);
+      assertEquals("old", read(follower, Consistency.LINEARIZABLE, Cluster.TIMEOUT));
+    } else {
+      assertThrows(
+          StatusRuntimeException.class,
+          () -> read(follower, Consistency.LINEARIZABLE, Duration.ofSeconds(1)),
+          "a minority served a linearizable read");
+    }
+    assertTrue(leader.status().raft().leaderReady(), "inconclusive: n1 has noticed the partition");
+    cluster.network().heal();
+  }
+
+  /** Keeps a node from campaigning during the test, and from stepping down without a majority. */
+  private static void delayElections(Cluster cluster, String node) {
     cluster
-        .node("n1")
+        .node(node)
         .set("raft.election_timeout_min", "2m")
         .set("raft.election_timeout_max", "4m");
   }

@@ -62,6 +62,8 @@ import org.jspecify.annotations.Nullable;
  * methods are thread-safe.
  */
 public final class Engine implements AutoCloseable {
+  private static final KvCache NO_CACHE = new KvCache(0);
+
   private final RocksStore store;
   private final KvCache cache;
   private final HeaderTable headers;
@@ -90,6 +92,9 @@ public final class Engine implements AutoCloseable {
   private final Object commitLock = new Object();
 
   private volatile StateSummary head;
+
+  /** Whether an entry's results have been reported, although {@link #head} does not include it. */
+  private volatile boolean committing;
 
   /** The summary of the state as of the last batch that was written to the store. */
   @GuardedBy("commitLock")
@@ -388,11 +393,13 @@ public final class Engine implements AutoCloseable {
     StateSummary after = before.after(new TermIndex(term, index), batch, loaded);
     emptyRanges.update(batch);
     synchronized (commitLock) {
+      committing = true;
       onResults.accept(results);
       // Invalidate the cached keys first, because the write may fail with an exception.
       cache.invalidate(batch);
       write(after, batch);
       head = after;
+      committing = false;
     }
     headers.update(batch);
     if (batch.hasWrittenPrefix(ColumnFamily.META, Keyspace.DIGEST_MARKS)) {
@@ -547,6 +554,15 @@ public final class Engine implements AutoCloseable {
     synchronized (commitLock) {
       return new StateView(store.snapshot(), head, cache, StateDirectory.generation(store));
     }
+  }
+
+  /**
+   * Returns a view that never blocks. It serves gets from the record cache, and throws {@link
+   * io.quorate.store.NotCachedException} for any other record.
+   */
+  public StateView cachedView() {
+    KvCache usable = committing ? NO_CACHE : cache;
+    return new StateView(Snapshot.unpinned(store), head, usable, StateDirectory.generation(store));
   }
 
   /**

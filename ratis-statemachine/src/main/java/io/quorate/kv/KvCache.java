@@ -99,10 +99,11 @@ public final class KvCache {
    * Returns the record that a view at the given log index would read, or null on a cache miss.
    *
    * @param index the index of the last entry included in the view
+   * @param maxBytes the size above which a record counts as a miss
    */
-  @Nullable Bytes find(Bytes key, long index) {
+  @Nullable Bytes find(Bytes key, long index, int maxBytes) {
     long hash = RecordHasher.hash64(key);
-    return stripe(hash).find(key, hash, index);
+    return stripe(hash).find(key, hash, index, maxBytes);
   }
 
   /**
@@ -136,8 +137,8 @@ public final class KvCache {
       }
     }
 
-    synchronized @Nullable Bytes find(Bytes key, long hash, long index) {
-      return ring == null ? null : ring.find(key, (int) hash, index);
+    synchronized @Nullable Bytes find(Bytes key, long hash, long index, int maxBytes) {
+      return ring == null ? null : ring.find(key, (int) hash, index, maxBytes);
     }
 
     void admit(Bytes key, long hash, Bytes record, long index) {
@@ -208,13 +209,13 @@ public final class KvCache {
       this.end = size;
     }
 
-    @Nullable Bytes find(Bytes key, int hash, long index) {
+    @Nullable Bytes find(Bytes key, int hash, long index, int maxBytes) {
       int slot = slotOf(key, hash);
       if (slot < 0) {
         return null;
       }
       int start = offset(positions[slot]);
-      if (bytes.getLong(start + 8) > index) {
+      if (bytes.getLong(start + 8) > index || bytes.getInt(start + 4) > maxBytes) {
         return null;
       }
       byte[] record = new byte[bytes.getInt(start + 4)];

@@ -37,7 +37,7 @@ public final class KvQuery {
     var results = new ArrayList<Optional<KeyValue>>(keys.size());
     var misses = new ArrayList<Integer>();
     for (Bytes key : keys) {
-      Bytes cached = cache.find(key, index);
+      Bytes cached = cache.find(key, index, state.maxCachedBytes());
       if (cached == null) {
         misses.add(results.size());
       }
@@ -65,7 +65,7 @@ public final class KvQuery {
   public static Optional<KeyValue> get(
       Snapshot state, long index, long timeMs, KvCache cache, Bytes key) {
     state.checkOpen();
-    Bytes record = cache.find(key, index);
+    Bytes record = cache.find(key, index, state.maxCachedBytes());
     if (record == null) {
       record = state.get(ColumnFamily.KV, key);
       if (record != null) {

@@ -2,6 +2,8 @@ package io.quorate.store;
 
 import io.quorate.command.Bytes;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -12,9 +14,15 @@ import org.rocksdb.RocksDB;
  * StateReplacedException}.
  */
 public final class Snapshot implements StateReader, AutoCloseable {
+  /** Keeps large records off the threads that must not block, which many requests share. */
+  private static final int MAX_UNPINNED_BYTES = 4 << 10;
+
   private final RocksStore store;
-  private final org.rocksdb.Snapshot pinned;
-  private final ReadOptions options;
+
+  /** The native snapshot, or null if this object is {@link #unpinned}. */
+  private final @Nullable Pin pin;
+
+  private record Pin(org.rocksdb.Snapshot snapshot, ReadOptions options) {}
 
   /**
    * Whether the native resources have been released. Written while holding this object's monitor,
@@ -22,22 +30,38 @@ public final class Snapshot implements StateReader, AutoCloseable {
    */
   private volatile boolean freed;
 
-  Snapshot(RocksStore store, org.rocksdb.Snapshot pinned) {
+  Snapshot(RocksStore store, org.rocksdb.@Nullable Snapshot pinned) {
     this.store = store;
-    this.pinned = pinned;
-    this.options = new ReadOptions().setSnapshot(pinned);
+    this.pin = pinned == null ? null : new Pin(pinned, new ReadOptions().setSnapshot(pinned));
+  }
+
+  /** Returns a snapshot that never blocks, because all reads throw {@link NotCachedException}. */
+  public static Snapshot unpinned(RocksStore store) {
+    return new Snapshot(store, null);
+  }
+
+  /** Returns the size of the largest cached record that may be copied instead of being read. */
+  public int maxCachedBytes() {
+    return pin == null ? MAX_UNPINNED_BYTES : Integer.MAX_VALUE;
+  }
+
+  private <T extends @Nullable Object> T read(String description, Function<Pin, T> operation) {
+    if (pin == null) {
+      throw new NotCachedException();
+    }
+    return store.use(
+        description,
+        _ -> {
+          synchronized (this) {
+            checkOpen();
+            return operation.apply(pin);
+          }
+        });
   }
 
   @Override
   public @Nullable Bytes get(ColumnFamily columnFamily, Bytes key) {
-    return store.use(
-        "reading",
-        db -> {
-          synchronized (this) {
-            checkOpen();
-            return store.get(columnFamily, key, options);
-          }
-        });
+    return this.<@Nullable Bytes>read("reading", at -> store.get(columnFamily, key, at.options));
   }
 
   /**
@@ -49,14 +73,7 @@ public final class Snapshot implements StateReader, AutoCloseable {
    */
   @Override
   public List<@Nullable Bytes> getAll(ColumnFamily columnFamily, List<Bytes> keys) {
-    return store.use(
-        "reading",
-        db -> {
-          synchronized (this) {
-            checkOpen();
-            return store.getAll(columnFamily, keys, options);
-          }
-        });
+    return read("reading", at -> store.getAll(columnFamily, keys, at.options));
   }
 
   @Override
@@ -84,15 +101,11 @@ public final class Snapshot implements StateReader, AutoCloseable {
       boolean fillCache,
       boolean descending,
       Visitor visitor) {
-    store.use(
-        "scanning",
-        db -> {
-          synchronized (this) {
-            checkOpen();
-            store.scan(columnFamily, start, end, pinned, fillCache, descending, visitor);
-            return null;
-          }
-        });
+    var _ =
+        read(
+            "scanning",
+            at ->
+                store.scan(columnFamily, start, end, at.snapshot, fillCache, descending, visitor));
   }
 
   /**
@@ -111,14 +124,16 @@ public final class Snapshot implements StateReader, AutoCloseable {
   void free(RocksDB db) {
     synchronized (this) {
       freed = true;
-      options.close();
-      db.releaseSnapshot(pinned);
-      pinned.close();
+      Objects.requireNonNull(pin).options.close();
+      db.releaseSnapshot(pin.snapshot);
+      pin.snapshot.close();
     }
   }
 
   @Override
   public void close() {
-    store.release(this);
+    if (pin != null) {
+      store.release(this);
+    }
   }
 }

@@ -18,6 +18,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class KvCacheTest {
+  private static final int ANY_SIZE = Integer.MAX_VALUE;
+
   private final RecordHasher hasher = new RecordHasher();
 
   private Bytes record(Bytes key, int valueBytes, long revision) {
@@ -38,7 +40,7 @@ class KvCacheTest {
           int hits = 0;
           for (int i = 0; i < 50_000; i++) {
             Bytes key = Bytes.utf8("k" + random.nextInt(5_000));
-            Bytes cached = cache.find(key, 1);
+            Bytes cached = cache.find(key, 1, ANY_SIZE);
             if (cached == null) {
               Bytes record = record(key, random.nextInt(500), 1);
               admitted.put(key, record);
@@ -62,18 +64,21 @@ class KvCacheTest {
     long cached =
         IntStream.range(0, 100_000)
             .filter(
-                i -> cache.find(Bytes.utf8(String.format(Locale.ROOT, "key/%010d", i)), 1) != null)
+                i ->
+                    cache.find(Bytes.utf8(String.format(Locale.ROOT, "key/%010d", i)), 1, ANY_SIZE)
+                        != null)
             .count();
     assertTrue(cached > 98_000, cached + " of 100000 keys are cached");
   }
 
   @Test
-  void hidesARecordFromOlderViews() {
+  void hidesARecordFromOlderViewsAndFromReadersOfSmallRecords() {
     var cache = new KvCache(1 << 20);
     Bytes key = Bytes.utf8("k");
     cache.admit(key, record(key, 1, 7), 7);
-    assertNull(cache.find(key, 6));
-    assertEquals(record(key, 1, 7), cache.find(key, 7));
+    assertNull(cache.find(key, 6, ANY_SIZE));
+    assertNull(cache.find(key, 7, 1));
+    assertEquals(record(key, 1, 7), cache.find(key, 7, ANY_SIZE));
   }
 
   @Test
@@ -81,7 +86,7 @@ class KvCacheTest {
     var disabled = new KvCache(0);
     Bytes key = Bytes.utf8("k");
     disabled.admit(key, record(key, 1, 1), 1);
-    assertNull(disabled.find(key, 1));
+    assertNull(disabled.find(key, 1, ANY_SIZE));
   }
 
   /** A read must not fail just because there is no memory to cache its result. */
@@ -102,7 +107,9 @@ class KvCacheTest {
       cache.admit(key, record(key, 1, 1), 1);
     }
     long cached =
-        IntStream.range(0, 1_000).filter(i -> cache.find(Bytes.utf8("k" + i), 1) != null).count();
+        IntStream.range(0, 1_000)
+            .filter(i -> cache.find(Bytes.utf8("k" + i), 1, ANY_SIZE) != null)
+            .count();
     assertTrue(cached > 10 && cached < 200, cached + " of 1000 keys are cached");
     assertEquals(4, allocations.get());
   }
@@ -112,6 +119,6 @@ class KvCacheTest {
     var cache = new KvCache(1 << 20);
     Bytes key = Bytes.utf8("k");
     cache.admit(key, record(key, 1_000, 1), 1);
-    assertNull(cache.find(key, 1));
+    assertNull(cache.find(key, 1, ANY_SIZE));
   }
 }

@@ -73,6 +73,12 @@ public interface Consensus {
   Membership membership();
 
   /**
+   * Returns the log index of the current Raft membership configuration. On a leader that is ready
+   * to serve requests, that log entry belongs to the current term.
+   */
+  long configurationIndex();
+
+  /**
    * Returns the in-sync set (the primary and the replicas that count toward its write quorum), or
    * empty if a Raft majority commits entries instead.
    */

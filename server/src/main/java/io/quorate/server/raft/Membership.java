@@ -72,6 +72,13 @@ public record Membership(
     return voters.stream().filter(peers::contains).count() * 2 > voters.size();
   }
 
+  /**
+   * Returns whether there are exactly three voters, no joint consensus, and the peer is a voter.
+   */
+  public boolean isOneOfThreeVoters(String id) {
+    return voters.size() == 3 && previousVoters.isEmpty() && voters.contains(id);
+  }
+
   public Stream<String> allVoters() {
     return Stream.concat(voters.stream(), previousVoters.stream()).distinct();
   }

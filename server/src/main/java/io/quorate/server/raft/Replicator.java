@@ -18,12 +18,6 @@ public interface Replicator extends Consensus {
   Duration CONTACT_TIMEOUT = Duration.ofSeconds(1);
 
   /**
-   * Returns the log index of the current Raft membership configuration. On a leader that is ready
-   * to serve requests, that log entry belongs to the current term.
-   */
-  long configurationIndex();
-
-  /**
    * Returns the highest index up to which the peer is known to have fsynced the leader's log, or -1
    * if unknown. Meaningful only on the leader.
    */

@@ -131,6 +131,11 @@ public final class WarmupMember implements Consensus {
   }
 
   @Override
+  public long configurationIndex() {
+    return division().getRaftConf().getLogEntryIndex();
+  }
+
+  @Override
   public long commitIndex() {
     return division().getRaftLog().getLastCommittedIndex();
   }

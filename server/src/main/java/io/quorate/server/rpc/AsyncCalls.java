@@ -1,16 +1,21 @@
 package io.quorate.server.rpc;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.grpc.netty.shaded.io.netty.util.internal.ThreadExecutorMap;
 import io.quorate.server.concurrent.NodeThreads;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -86,6 +91,25 @@ public final class AsyncCalls {
     } catch (RejectedExecutionException e) {
       task.run();
     }
+  }
+
+  /**
+   * Like {@link CompletableFuture#orTimeout}. On an event loop, this uses the loop's timer, because
+   * setting and canceling the JDK's timer each wake a thread.
+   */
+  @CanIgnoreReturnValue
+  public static <R> CompletableFuture<R> orTimeout(CompletableFuture<R> future, Duration timeout) {
+    ScheduledExecutorService loop = ThreadExecutorMap.currentExecutor();
+    if (loop == null || future.isDone()) {
+      return future.orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    }
+    Future<?> timer =
+        loop.schedule(
+            () -> future.completeExceptionally(new TimeoutException()),
+            timeout.toNanos(),
+            TimeUnit.NANOSECONDS);
+    var _ = future.handle((_, _) -> timer.cancel(false));
+    return future;
   }
 
   /** Invokes an asynchronous call, and returns a failed future if the call throws. */

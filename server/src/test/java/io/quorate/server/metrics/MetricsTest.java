@@ -382,6 +382,11 @@ class MetricsTest {
     }
 
     @Override
+    public long configurationIndex() {
+      return 0;
+    }
+
+    @Override
     public long commitIndex() {
       return 12;
     }
@@ -409,6 +414,11 @@ class MetricsTest {
     @Override
     public void onLeadershipChange(Runnable listener) {
       throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public StateView cachedView() {
+      return view();
     }
 
     @Override

@@ -28,6 +28,7 @@ public final class FakeGroup implements Consensus {
   public volatile Membership membership;
   public volatile CommitPolicy commitPolicy = Consensus.super.commitPolicy();
   public volatile long commitIndex = 10;
+  public volatile long configurationIndex = 1;
   public volatile String groupId = GROUP;
 
   /** The handler that produces the result of each proposed entry. */
@@ -100,6 +101,11 @@ public final class FakeGroup implements Consensus {
   @Override
   public Membership membership() {
     return membership;
+  }
+
+  @Override
+  public long configurationIndex() {
+    return configurationIndex;
   }
 
   @Override

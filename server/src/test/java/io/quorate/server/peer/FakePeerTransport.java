@@ -30,6 +30,12 @@ public final class FakePeerTransport implements PeerTransport {
       response.complete(PeerFrame.newBuilder().setReadIndex(reply).build());
     }
 
+    /** Responds as a leader that has asked no other voter. */
+    public void respondWithUnconfirmedIndex(long term, long index) {
+      var reply = ReadIndexReply.newBuilder().setTerm(term).setIndex(index).setMustConfirm(true);
+      response.complete(PeerFrame.newBuilder().setReadIndex(reply).build());
+    }
+
     public void failConnection(boolean sent) {
       response.completeExceptionally(
           PeerConnectionException.broken(sent, "simulated connection failure"));

@@ -132,9 +132,9 @@ final class RequestPipeline {
             false));
     core.dispatcher.onRequest(
         KindCase.READ_INDEX_REQUEST,
-        (_, frame) ->
+        (peer, frame) ->
             readIndex
-                .handle(frame.getReadIndexRequest())
+                .handle(peer, frame.getReadIndexRequest())
                 .thenApply(PeerFrame.newBuilder()::setReadIndex));
     core.dispatcher.onRequest(
         KindCase.PAGE_REQUEST,

@@ -5,6 +5,7 @@ import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.ReadIndexReply;
 import io.quorate.proto.internal.v1.ReadIndexRequest;
 import io.quorate.proto.internal.v1.TermRequest;
+import io.quorate.proto.v1.Consistency;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
@@ -13,6 +14,7 @@ import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.QuorumCalculator;
+import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.text.TermFormat;
 import java.time.Duration;
 import java.util.HashSet;
@@ -21,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /*
@@ -42,6 +45,9 @@ import org.jspecify.annotations.Nullable;
  * The index is recorded before the requests are sent, so it is valid only for reads that arrived
  * earlier. Later reads wait for the next round of requests. If the leader acknowledges puts before
  * they are committed, the read index is raised to the index of the last such put.
+ *
+ * With three voters, the leader and a follower that asks for a read index are such a majority, so
+ * the follower can check its own term instead. See docs/design/raft.md#linearizable-reads.
  */
 
 /**
@@ -49,6 +55,15 @@ import org.jspecify.annotations.Nullable;
  * this node is still the leader. Thread-safe and non-blocking.
  */
 public final class LeaderReadIndex implements AutoCloseable {
+  /** How long a round waits for the fastest voters before it also asks the others. */
+  private static final Duration HEDGE_DELAY = Duration.ofMillis(2);
+
+  /** How often a round asks all voters at once, to learn which of them are the fastest. */
+  static final Duration RANKING_INTERVAL = Duration.ofMillis(250);
+
+  /** The quorum that responded first in the last round, and when all voters were last asked. */
+  private record Fastest(Set<String> members, long nanos) {}
+
   private final Consensus consensus;
   private final PeerTransport transport;
   private final LongSupplier nanoTime;
@@ -56,6 +71,7 @@ public final class LeaderReadIndex implements AutoCloseable {
   private final RequestCoalescer<ConfirmedReadIndex> rounds =
       new RequestCoalescer<>(this::startRound);
   private final LeaderLeaseRenewer renewal;
+  private volatile Fastest fastest = new Fastest(Set.of(), 0);
 
   public LeaderReadIndex(Consensus consensus, PeerTransport transport) {
     this(consensus, transport, System::nanoTime);
@@ -130,7 +146,19 @@ public final class LeaderReadIndex implements AutoCloseable {
    * Handles a request from a follower or learner for a read index, which is the log index that the
    * requester must apply before it serves a read.
    */
-  public CompletableFuture<ReadIndexReply> handle(ReadIndexRequest request) {
+  public CompletableFuture<ReadIndexReply> handle(String peer, ReadIndexRequest request) {
+    if (request.getCanConfirm() && request.getConsistency() == Consistency.LINEARIZABLE) {
+      Leadership leadership = consensus.leadership();
+      long index = consensus.acknowledgedIndex();
+      if (leadership.ready() && isMajorityWith(peer) && consensus.leadership().equals(leadership)) {
+        return CompletableFuture.completedFuture(
+            ReadIndexReply.newBuilder()
+                .setTerm(leadership.term())
+                .setIndex(index)
+                .setMustConfirm(true)
+                .build());
+      }
+    }
     CompletableFuture<ConfirmedReadIndex> point =
         switch (request.getConsistency()) {
           case LINEARIZABLE -> confirm();
@@ -148,6 +176,19 @@ public final class LeaderReadIndex implements AutoCloseable {
                 .setIndex(confirmedPoint.index())
                 .setConfirmedAgeMs(confirmedPoint.ageMs(nanoTime.getAsLong()))
                 .build());
+  }
+
+  /**
+   * Returns whether this node and the peer are two of three voters of a committed configuration.
+   */
+  private boolean isMajorityWith(String peer) {
+    Membership membership = consensus.membership();
+    // The index is read second, so it belongs to this configuration or to a later one.
+    return membership.isOneOfThreeVoters(peer)
+        && membership.isOneOfThreeVoters(consensus.self())
+        && !peer.equals(consensus.self())
+        && consensus.replicas().isEmpty()
+        && consensus.configurationIndex() <= consensus.commitIndex();
   }
 
   @Override
@@ -195,6 +236,8 @@ public final class LeaderReadIndex implements AutoCloseable {
     private final Optional<ReplicaSet> replicas;
     private final Set<String> confirmed = new HashSet<>(); // guarded by this
     private final Set<String> candidates; // guarded by this
+    private final Set<String> asked = new HashSet<>(); // guarded by this
+    private volatile boolean ranks;
 
     Round(ConfirmedReadIndex point, Membership membership, Optional<ReplicaSet> replicas) {
       this.point = point;
@@ -210,9 +253,37 @@ public final class LeaderReadIndex implements AutoCloseable {
     }
 
     void start() {
-      String self = consensus.self();
-      List<String> others = candidates.stream().filter(member -> !member.equals(self)).toList();
-      onResponse(self, point.term());
+      Fastest known = fastest;
+      ranks =
+          replicas.isPresent()
+              || point.asOfNanos() - known.nanos >= RANKING_INTERVAL.toNanos()
+              || !isQuorum(known.members);
+      onResponse(consensus.self(), point.term());
+      if (ranks) {
+        askAll();
+      } else {
+        ask(known.members::contains);
+        NodeThreads.whenDone(AsyncCalls.orTimeout(outcome.copy(), HEDGE_DELAY), (_, _) -> askAll());
+      }
+    }
+
+    private void askAll() {
+      ask(_ -> true);
+    }
+
+    /** Asks the selected members, except for those that have been asked or have confirmed. */
+    private void ask(Predicate<String> selected) {
+      if (outcome.isDone()) {
+        return;
+      }
+      List<String> others;
+      synchronized (this) {
+        others =
+            candidates.stream()
+                .filter(it -> selected.test(it) && !confirmed.contains(it) && !asked.contains(it))
+                .toList();
+        asked.addAll(others);
+      }
       Duration timeout = consensus.electionTimeout().min();
       PeerFrame termRequest =
           PeerFrame.newBuilder()
@@ -252,7 +323,13 @@ public final class LeaderReadIndex implements AutoCloseable {
     }
 
     private synchronized boolean addConfirmation(String voter) {
-      return confirmed.add(voter) && isQuorum(confirmed);
+      boolean hadQuorum = isQuorum(confirmed);
+      confirmed.add(voter);
+      if (hadQuorum || !isQuorum(confirmed)) {
+        return false;
+      }
+      fastest = new Fastest(Set.copyOf(confirmed), ranks ? point.asOfNanos() : fastest.nanos);
+      return true;
     }
 
     private void conclude() {
@@ -280,6 +357,8 @@ public final class LeaderReadIndex implements AutoCloseable {
         outcome.completeExceptionally(
             RequestException.unavailable(
                 "cannot confirm leadership with a majority of the voters" + detail));
+      } else {
+        askAll();
       }
     }
   }

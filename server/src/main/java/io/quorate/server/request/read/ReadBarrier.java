@@ -237,7 +237,7 @@ final class ReadBarrier {
     if (token.getIndex() > state.applied().index()) {
       // If the write that the client's consistency token refers to was lost, fail immediately
       // instead of waiting for its log index.
-      try (StateView view = state.view()) {
+      try (StateView view = state.cachedView()) {
         checkInHistory(token, view);
       }
     }

@@ -77,6 +77,11 @@ final class ReadBatch implements ReadOperation<List<ReadReply.Builder>, List<Rea
   }
 
   @Override
+  public boolean isSmall() {
+    return keys.size() <= LOOKUP_BATCH_SIZE;
+  }
+
+  @Override
   public List<ReadReply.Builder> read(ReadViewHandle handle) {
     var replies = new ArrayList<ReadReply.Builder>(keys.size());
     if (keys.size() == 1) {

@@ -6,9 +6,9 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.rpc.AsyncCalls;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -58,7 +58,7 @@ public final class ReadIndexResolver {
     }
     CompletableFuture<ConfirmedReadIndex> result = new CompletableFuture<>();
     completeOrRetry(first, level, deadline, result);
-    return result.orTimeout(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS);
+    return AsyncCalls.orTimeout(result, deadline.remaining());
   }
 
   private void completeOrRetry(

@@ -14,6 +14,11 @@ interface ReadOperation<B, T> {
   /** Returns whether the read may be too slow to run on the caller's thread. */
   boolean isLongRunning();
 
+  /** Returns whether the read takes microseconds if its records are cached. */
+  default boolean isSmall() {
+    return false;
+  }
+
   B read(ReadViewHandle handle);
 
   T finish(B result, ReadViewHandle handle, ResponseHeader header);

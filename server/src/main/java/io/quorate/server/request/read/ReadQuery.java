@@ -52,10 +52,7 @@ interface ReadQuery {
    */
   static ReadQuery of(ReadRequest request, RequestContext call) {
     return switch (request.getKindCase()) {
-      case GET ->
-          request.getGet().getAtRevision() != 0
-              ? OperationQuery.of(Operation.newBuilder().setGet(request.getGet()))
-              : new SingleKey(key(request.getGet().getKey()), call.memory());
+      case GET -> OperationQuery.of(Operation.newBuilder().setGet(request.getGet()));
       case MULTI_GET -> {
         if (request.getMultiGet().getKeysCount() > MAX_KEYS) {
           throw RequestException.tooLarge(
@@ -132,19 +129,6 @@ interface ReadQuery {
         .setOwner(lease.owner())
         .setFound(true)
         .build();
-  }
-
-  /** A query that reads the value of a single key. */
-  record SingleKey(Bytes key, RequestMemoryLimiter.Reservation memory) implements ReadQuery {
-    @Override
-    public void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply) {
-      reply.setGet(result(view.get(key), memory));
-    }
-
-    @Override
-    public boolean isLongRunning() {
-      return false;
-    }
   }
 
   /** Reads several keys from the same snapshot, and returns the results in request order. */

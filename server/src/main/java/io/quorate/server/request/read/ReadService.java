@@ -22,16 +22,14 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.RequestTrace;
 import io.quorate.server.api.RequestTrace.Phase;
-import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.storage.state.StateAccess;
 import io.quorate.store.CorruptStateException;
+import io.quorate.store.NotCachedException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
@@ -83,12 +81,6 @@ public final class ReadService implements ReadApi, AutoCloseable {
 
   private final Executor executor;
 
-  /**
-   * The executor for single-key reads, which are fast because they are usually served from memory.
-   */
-  private final ExecutorService shortReads =
-      Executors.newThreadPerTaskExecutor(NodeThreads.virtual().factory());
-
   private final ReadScheduler scheduler;
 
   /**
@@ -98,7 +90,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
    * @param cursorLimits the limits on snapshots pinned by scans
    * @param onCorruption called when a read finds corrupt data; the node must then stop serving
    *     reads
-   * @param executor the executor that starts reads, which may block while the state is unavailable
+   * @param executor runs the steps that may wait for the disk or the engine, except long reads
    */
   public ReadService(
       ReadSource source,
@@ -229,7 +221,9 @@ public final class ReadService implements ReadApi, AutoCloseable {
 
   @Override
   public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext call) {
-    return AsyncCalls.callOn(executor, () -> dispatch(request, call));
+    return request.hasGet() && !ReadApi.mayTakeLong(request)
+        ? readAll(List.of(request), call, executor).getFirst()
+        : AsyncCalls.callOn(executor, () -> dispatch(request, call));
   }
 
   private CompletableFuture<ReadReply> dispatch(ReadRequest request, RequestContext call) {
@@ -269,13 +263,10 @@ public final class ReadService implements ReadApi, AutoCloseable {
       List<ReadRequest> gets, RequestContext call, Executor replyExecutor) {
     var batch = new ReadBatch(gets, call.memory());
     if (!batch.isEmpty()) {
-      executor.execute(
-          () ->
-              AsyncCalls.whenDone(
-                  failures.guard(() -> serve(gets.getFirst().getOptions(), call, batch)),
-                  (replies, failure) ->
-                      AsyncCalls.executeOrRun(
-                          replyExecutor, () -> batch.complete(replies, failure))));
+      AsyncCalls.whenDone(
+          failures.guard(() -> serve(gets.getFirst().getOptions(), call, batch)),
+          (replies, failure) ->
+              AsyncCalls.executeOrRun(replyExecutor, () -> batch.complete(replies, failure)));
     }
     return batch.futures();
   }
@@ -367,21 +358,36 @@ public final class ReadService implements ReadApi, AutoCloseable {
           .thenCompose(
               reached ->
                   scheduler.submit(
-                      call, meter -> readUnder(reached, options, call, operation, strict, meter)))
+                      call,
+                      meter ->
+                          readUnder(
+                              reached,
+                              options,
+                              call,
+                              operation,
+                              strict,
+                              /* cachedOnly= */ false,
+                              meter)))
           .thenCompose(Function.identity());
     }
-    Function<ReadCondition, CompletableFuture<T>> read =
-        reached ->
-            readUnder(
-                reached,
-                options,
-                call,
-                operation,
-                strict,
-                view -> view.metered(call.memory()::grow));
-    return condition.isDone()
-        ? condition.thenCompose(read)
-        : condition.thenComposeAsync(read, shortReads);
+    UnaryOperator<StateView> meter = view -> view.metered(call.memory()::grow);
+    return condition.thenCompose(
+        reached -> {
+          if (operation.isSmall()) {
+            long reserved = call.memory().bytes();
+            try {
+              return readUnder(
+                  reached, options, call, operation, strict, /* cachedOnly= */ true, meter);
+            } catch (NotCachedException e) {
+              call.memory().resize(reserved);
+            }
+          }
+          return AsyncCalls.callOn(
+              executor,
+              () ->
+                  readUnder(
+                      reached, options, call, operation, strict, /* cachedOnly= */ false, meter));
+        });
   }
 
   private CompletableFuture<ReadCondition> awaitBarrier(
@@ -403,9 +409,11 @@ public final class ReadService implements ReadApi, AutoCloseable {
       RequestContext call,
       ReadOperation<B, T> operation,
       boolean strict,
+      boolean cachedOnly,
       UnaryOperator<StateView> meter) {
     long generation = state.generation();
-    try (ReadViewHandle handle = new ReadViewHandle(state.currentView(), generation, meter)) {
+    StateView view = cachedOnly ? state.cachedView() : state.currentView();
+    try (ReadViewHandle handle = new ReadViewHandle(view, generation, meter)) {
       // The local database may have been reopened at an earlier log index since this read finished
       // waiting. In that case, wait again until the required index has been applied.
       if (handle.view().applied().index() < condition.index() || state.generation() != generation) {
@@ -416,7 +424,10 @@ public final class ReadService implements ReadApi, AutoCloseable {
       B result;
       try {
         call.memory().beginAttempt();
-        result = call.inPhase(Phase.EXECUTE, () -> operation.read(handle));
+        // A cache miss must not appear in the trace as a failed phase.
+        B cached = cachedOnly ? operation.read(handle) : null;
+        result =
+            call.inPhase(Phase.EXECUTE, () -> cached != null ? cached : operation.read(handle));
       } catch (RequestException refused) {
         // Release the memory reserved so far and start the read over. Reads that wait for more
         // memory while they hold some could deadlock.
@@ -462,7 +473,6 @@ public final class ReadService implements ReadApi, AutoCloseable {
   @Override
   public void close() {
     cursors.close();
-    shortReads.close();
     scheduler.close();
   }
 }

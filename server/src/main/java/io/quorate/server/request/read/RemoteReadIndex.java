@@ -11,6 +11,7 @@ import io.quorate.server.peer.PeerConnectionException;
 import io.quorate.server.peer.PeerTransport;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.Leadership;
+import io.quorate.server.raft.Role;
 import io.quorate.server.raft.UnreachablePrimaryAdvice;
 import java.util.Map;
 import java.util.Objects;
@@ -67,7 +68,10 @@ final class RemoteReadIndex {
     }
     var pending = new PendingRequest(leadership.leader(), new CompletableFuture<>());
     inFlight.add(pending);
-    var request = ReadIndexRequest.newBuilder().setConsistency(level);
+    var request =
+        ReadIndexRequest.newBuilder()
+            .setConsistency(level)
+            .setCanConfirm(level == Consistency.LINEARIZABLE && canConfirm(leadership));
     // Allow several election timeouts, because the leader may have to finish one leadership
     // confirmation before it starts another for this request.
     Deadline deadline = Deadline.after(consensus.electionTimeout().min().multipliedBy(3));
@@ -76,16 +80,31 @@ final class RemoteReadIndex {
         transport.request(
             pending.leader, PeerFrame.newBuilder().setReadIndexRequest(request).build(), deadline),
         (frame, failure) -> {
-          if (frame != null && frame.hasReadIndex()) {
+          if (frame == null || !frame.hasReadIndex()) {
+            pending.response.completeExceptionally(toRequestException(pending.leader, failure));
+          } else if (frame.getReadIndex().getMustConfirm()
+              && !confirms(frame.getReadIndex().getTerm())) {
+            pending.response.completeExceptionally(
+                RequestException.unavailable("this node no longer follows the leader's term"));
+          } else {
             var reply = frame.getReadIndex();
             long age = reply.getConfirmedAgeMs() * 1_000_000;
             pending.response.complete(
                 new ConfirmedReadIndex(reply.getTerm(), reply.getIndex(), sent - age, false));
-          } else {
-            pending.response.completeExceptionally(toRequestException(pending.leader, failure));
           }
         });
     return pending.response.whenComplete((_, _) -> inFlight.remove(pending));
+  }
+
+  private boolean canConfirm(Leadership leadership) {
+    return leadership.role() == Role.FOLLOWER
+        && consensus.membership().isOneOfThreeVoters(consensus.self());
+  }
+
+  /** Returns whether this node completes the leader's majority, by still being in its term. */
+  private boolean confirms(long term) {
+    Leadership now = consensus.leadership();
+    return now.term() == term && canConfirm(now);
   }
 
   /**

@@ -333,11 +333,20 @@ public final class LocalState implements StateAccess {
 
   @Override
   public StateView view() {
+    return open(Engine::view);
+  }
+
+  @Override
+  public StateView cachedView() {
+    return clusterTime.advance(open(Engine::cachedView));
+  }
+
+  private StateView open(Function<Engine, StateView> view) {
     String halted = haltReason;
     if (halted != null) {
       throw rejection(halted);
     }
-    return query(Engine::view)
+    return query(view)
         .orElseThrow(
             () ->
                 RequestException.unavailable(

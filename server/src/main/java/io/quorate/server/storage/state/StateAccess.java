@@ -18,6 +18,11 @@ public interface StateAccess {
     return view();
   }
 
+  /**
+   * Like {@link #currentView}, but never blocks. See {@link io.quorate.engine.Engine#cachedView}.
+   */
+  StateView cachedView();
+
   TermIndex applied();
 
   TermIndex durable();

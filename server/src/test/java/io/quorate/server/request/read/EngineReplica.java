@@ -66,6 +66,12 @@ public final class EngineReplica implements StateAccess, AutoCloseable {
   }
 
   @Override
+  public StateView cachedView() {
+    onView.run();
+    return engine.cachedView();
+  }
+
+  @Override
   public TermIndex applied() {
     TermIndex applied = engine.applied();
     return reportedIndex > applied.index() ? new TermIndex(applied.term(), reportedIndex) : applied;

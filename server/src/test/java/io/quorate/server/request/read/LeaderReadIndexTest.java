@@ -1,6 +1,7 @@
 package io.quorate.server.request.read;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.stream.Collectors.toSet;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -15,16 +16,23 @@ import io.quorate.server.peer.FakePeerTransport;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Role;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(60)
 class LeaderReadIndexTest {
   private static final long LEASE_NANOS = FakeGroup.ELECTION_TIMEOUT.toNanos() / 10 * 9;
+
+  private static final ReadIndexRequest OFFER =
+      request(Consistency.LINEARIZABLE).toBuilder().setCanConfirm(true).build();
 
   private final FakeGroup group = new FakeGroup("a", "a", "b", "c").becomeLeader(5);
   private final FakePeerTransport transport = new FakePeerTransport();
@@ -214,13 +222,13 @@ class LeaderReadIndexTest {
     transport.await(0).respondWithTerm(5);
     point.join();
     nanos.addAndGet(Duration.ofMillis(30).toNanos() + 1);
-    ReadIndexReply reply = readIndex.handle(request(Consistency.BOUNDED)).join();
+    ReadIndexReply reply = readIndex.handle("b", request(Consistency.BOUNDED)).join();
     assertEquals(31, reply.getConfirmedAgeMs(), "rounded up");
     assertEquals(10, reply.getIndex());
     assertEquals(5, reply.getTerm());
     nanos.addAndGet(FakeGroup.ELECTION_TIMEOUT.toNanos());
     assertFalse(
-        readIndex.handle(request(Consistency.BOUNDED)).isDone(),
+        readIndex.handle("b", request(Consistency.BOUNDED)).isDone(),
         "an old round must trigger a new one");
   }
 
@@ -229,8 +237,105 @@ class LeaderReadIndexTest {
     group.becomeFollower("b", 6);
     for (Consistency level :
         Set.of(Consistency.LINEARIZABLE, Consistency.LEASE, Consistency.BOUNDED)) {
-      assertEquals(ErrorCode.NOT_LEADER, Failures.of(readIndex.handle(request(level))).getCode());
+      assertEquals(
+          ErrorCode.NOT_LEADER, Failures.of(readIndex.handle("b", request(level))).getCode());
     }
+  }
+
+  @Test
+  void letsAnotherOfThreeVotersConfirmTheTermWithoutRenewingTheLease() {
+    assertEquals(
+        ReadIndexReply.newBuilder().setTerm(5).setIndex(10).setMustConfirm(true).build(),
+        readIndex.handle("b", OFFER).getNow(null));
+    assertEquals(List.of(), transport.requests);
+    assertTrue(readIndex.lease().lastConfirmed(5).isEmpty());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "four voters, a b c d, ''",
+    "five voters, a b c d e, ''",
+    "two voters, a b, ''",
+    "a learner asks, a c d, ''",
+    "the leader is leaving, b c d, ''",
+    "joint consensus, a b c, a d e"
+  })
+  void asksTheVotersItselfInOtherConfigurations(String name, String voters, String previous) {
+    group.membership = FakeGroup.voters(ids(voters), ids(previous));
+    assertRunsARound(OFFER);
+  }
+
+  @Test
+  void asksTheVotersItselfUntilTheConfigurationIsCommitted() {
+    group.configurationIndex = group.commitIndex + 1;
+    assertRunsARound(OFFER);
+  }
+
+  @Test
+  void asksTheVotersItselfUnlessTheFollowerOffersToConfirm() {
+    assertRunsARound(request(Consistency.LINEARIZABLE));
+  }
+
+  @Test
+  void onlyAReadyLeaderLetsAFollowerConfirm() {
+    group.become(new Leadership(Role.LEADER, 5, "a", false));
+    assertEquals(ErrorCode.UNAVAILABLE, Failures.of(readIndex.handle("b", OFFER)).getCode());
+    group.becomeFollower("c", 6);
+    assertEquals(ErrorCode.NOT_LEADER, Failures.of(readIndex.handle("b", OFFER)).getCode());
+  }
+
+  private void assertRunsARound(ReadIndexRequest request) {
+    var reply = readIndex.handle("b", request);
+    assertFalse(reply.isDone());
+    transport.requests.forEach(sent -> sent.respondWithTerm(5));
+    assertFalse(reply.join().getMustConfirm());
+  }
+
+  private static Set<String> ids(String list) {
+    return list.isEmpty() ? Set.of() : Set.of(list.split(" "));
+  }
+
+  @Test
+  void asksOnlyTheFastestVotersUntilTheyAreRankedAgain() {
+    group.membership = FakeGroup.voters(Set.of("a", "b", "c", "d", "e"), Set.of());
+    confirmWith("c", "e");
+    transport.onRequest = sent -> sent.respondWithTerm(5);
+    assertTrue(readIndex.confirm().isDone());
+    assertEquals(Set.of("c", "e"), askedVoters());
+    transport.onRequest = _ -> {};
+    nanos.addAndGet(LeaderReadIndex.RANKING_INTERVAL.toNanos());
+    var _ = readIndex.confirm();
+    assertEquals(Set.of("b", "c", "d", "e"), askedVoters());
+  }
+
+  @Test
+  void asksTheOtherVotersIfTheFastestIsSilent() {
+    confirmWith("c");
+    var point = readIndex.confirm();
+    assertEquals("c", transport.await(0).peer());
+    transport.await(1).respondWithTerm(5);
+    assertEquals(10, point.join().index());
+    transport.requests.clear();
+    var _ = readIndex.confirm();
+    assertEquals("b", transport.await(0).peer());
+  }
+
+  @Test
+  void asksTheOtherVotersAtOnceIfTheFastestIsUnreachable() {
+    confirmWith("c");
+    transport.onRequest = sent -> sent.respondWithTerm(sent.peer().equals("c") ? 4 : 5);
+    assertEquals(10, readIndex.confirm().getNow(null).index());
+  }
+
+  private void confirmWith(String... voters) {
+    var point = readIndex.confirm();
+    Stream.of(voters).forEach(voter -> respond(voter, 5));
+    point.join();
+    transport.requests.clear();
+  }
+
+  private Set<String> askedVoters() {
+    return transport.requests.stream().map(FakePeerTransport.SentRequest::peer).collect(toSet());
   }
 
   private static ReadIndexRequest request(Consistency level) {

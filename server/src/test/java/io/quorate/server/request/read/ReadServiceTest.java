@@ -37,6 +37,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -47,6 +48,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(60)
 class ReadServiceTest {
@@ -59,6 +62,7 @@ class ReadServiceTest {
   private final AtomicLong nanos = new AtomicLong(1_000_000_000);
   private final List<CorruptStateException> corruptions =
       Collections.synchronizedList(new ArrayList<>());
+  private final AtomicInteger handOffs = new AtomicInteger();
   private EngineReplica replica;
   private LeaderReadIndex readIndex;
   private ReadService service;
@@ -80,7 +84,10 @@ class ReadServiceTest {
             "n1",
             new CursorLimits(64, Duration.ofMinutes(1)),
             corruptions::add,
-            Runnable::run,
+            task -> {
+              handOffs.incrementAndGet();
+              task.run();
+            },
             nanos::get);
     replica.put(3, 9, "k", "old");
     replica.put(5, 10, "k", "v");
@@ -154,6 +161,48 @@ class ReadServiceTest {
     assertEquals("newer", value(reply));
     assertEquals("follower", reply.join().getHeader().getRole());
     assertEquals(0, reply.join().getHeader().getStalenessMs());
+  }
+
+  @Test
+  void oneOfThreeVotersConfirmsTheLeadersTermItself() {
+    group.becomeFollower("b", 5);
+    var reply = get(at(Consistency.LINEARIZABLE));
+    assertTrue(transport.await(0).frame().getReadIndexRequest().getCanConfirm());
+    transport.await(0).respondWithUnconfirmedIndex(5, 10);
+    assertEquals("v", value(reply));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"FOLLOWER, 6", "FOLLOWER, 4", "LEARNER, 5", "NONE, 5"})
+  void rejectsAnUnconfirmedIndexUnlessItStillFollowsThatTerm(Role role, long term) {
+    group.becomeFollower("b", 5);
+    var reply = get(at(Consistency.LINEARIZABLE));
+    // No listener runs, because a term can change before the listeners are notified.
+    group.leadership = new Leadership(role, term, "b", false);
+    transport.await(0).respondWithUnconfirmedIndex(5, 10);
+    replica.put(6, 11, "k", "newer");
+    transport.await(1).respondWithReadIndex(6, 11, 0);
+    assertEquals(11, reply.join().getHeader().getReadIndex());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"FOLLOWER, a b c d", "FOLLOWER, a b c d e", "LEARNER, b c d", "LEARNER, b"})
+  void otherMembersDoNotOfferToConfirm(Role role, String voters) {
+    group.membership = FakeGroup.voters(Set.of(voters.split(" ")), Set.of());
+    group.become(new Leadership(role, 5, "b", false));
+    var _ = get(at(Consistency.LINEARIZABLE));
+    assertFalse(transport.await(0).frame().getReadIndexRequest().getCanConfirm());
+  }
+
+  @Test
+  void onlyACachedGetRunsOnTheThreadThatCompletesItsBarrier() {
+    group.becomeFollower("b", 5);
+    for (boolean cached : List.of(false, true)) {
+      var reply = getAll(Consistency.LINEARIZABLE, "k").getFirst();
+      transport.requests.getLast().respondWithUnconfirmedIndex(5, 10);
+      assertEquals("v", value(reply));
+      assertEquals(cached ? 0 : 1, handOffs.getAndSet(0));
+    }
   }
 
   @Test
@@ -516,7 +565,7 @@ class ReadServiceTest {
     assertFalse(replies.getLast().join().getGet().getFound());
     assertEquals(replies.getFirst().join().getHeader(), replies.getLast().join().getHeader());
     assertEquals(ErrorCode.INVALID_ARGUMENT, Failures.of(replies.get(1)).getCode());
-    assertEquals(1, views.get());
+    assertEquals(2, views.get(), "one view of the cache, and one snapshot");
     assertEquals(
         1, transport.requests.stream().filter(asked -> asked.peer().equals("b")).count(), "rounds");
   }
