@@ -10,6 +10,7 @@ import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
+import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.v1.GroupIdentity;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.NodeThreads;
@@ -197,6 +198,10 @@ public final class GrpcServer {
     registry.resume();
   }
 
+  public Executor blockingExecutor() {
+    return blockingExecutor;
+  }
+
   public int port() {
     return server.getPort();
   }
@@ -251,6 +256,7 @@ public final class GrpcServer {
     @Override
     public <Q, R> @Nullable Executor getExecutor(ServerCall<Q, R> call, Metadata headers) {
       return GrpcRpcCall.serves(call.getMethodDescriptor())
+              || call.getMethodDescriptor().equals(NodeGrpc.getPeerStreamMethod())
               || registry.isNonBlocking(call.getMethodDescriptor().getServiceName())
           ? null
           : blockingExecutor;

@@ -18,8 +18,11 @@ import io.quorate.server.cluster.bootstrap.DiscoveryService;
 import io.quorate.server.cluster.membership.JoinService;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.peer.PeerRequestDispatcher;
+import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +37,7 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   private final Function<String, Optional<PeerRequestDispatcher>> dispatchers;
   private final Function<PromotionStepRequest, PromotionStepReply> promotions;
   private final BiConsumer<String, String> onUnknownGroup;
+  private final Executor blockingExecutor;
   private volatile @Nullable JoinService joinService;
 
   /**
@@ -45,12 +49,15 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
    * @param onUnknownGroup called with a peer's Raft group ID and address if the peer connects for a
    *     group that is not running on this node. This means that the peer's group lists this node's
    *     address as a member
+   * @param blockingExecutor handles the frames of peer streams that must leave the event loop
    */
   public NodeService(
       DiscoveryService hello,
       Function<String, Optional<PeerRequestDispatcher>> dispatchers,
       Function<PromotionStepRequest, PromotionStepReply> promotions,
-      BiConsumer<String, String> onUnknownGroup) {
+      BiConsumer<String, String> onUnknownGroup,
+      Executor blockingExecutor) {
+    this.blockingExecutor = blockingExecutor;
     this.onUnknownGroup = onUnknownGroup;
     this.hello = hello;
     this.dispatchers = dispatchers;
@@ -101,21 +108,25 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
 
   @Override
   public StreamObserver<PeerFrame> peerStream(StreamObserver<PeerFrame> replies) {
+    var call = (ServerCallStreamObserver<PeerFrame>) replies;
     // Without a cancel handler, replying to a disconnected peer would throw.
-    ((ServerCallStreamObserver<PeerFrame>) replies).setOnCancelHandler(() -> {});
-    return new GroupRouter(replies);
+    call.setOnCancelHandler(() -> {});
+    call.disableAutoRequest();
+    call.request(1);
+    return new GroupRouter(call);
   }
 
   /**
    * Routes an incoming peer stream to the dispatcher of the replication group named in the stream's
-   * first frame (the handshake).
+   * first frame (the handshake). Frames arrive on the event loop, and are handled one at a time.
    */
   private final class GroupRouter implements StreamObserver<PeerFrame> {
-    private final StreamObserver<PeerFrame> replies;
+    private final ServerCallStreamObserver<PeerFrame> replies;
     private @Nullable StreamObserver<PeerFrame> delegate;
     private boolean rejected;
+    private CompletableFuture<Void> handled = CompletableFuture.completedFuture(null);
 
-    GroupRouter(StreamObserver<PeerFrame> replies) {
+    GroupRouter(ServerCallStreamObserver<PeerFrame> replies) {
       this.replies = replies;
     }
 
@@ -132,9 +143,27 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
           delegate = dispatcher.get().serve(replies);
         }
       }
-      if (delegate != null) {
-        delegate.onNext(frame);
+      StreamObserver<PeerFrame> target = delegate;
+      if (target == null) {
+        return;
       }
+      Executor executor =
+          PeerRequestDispatcher.mayBlock(frame)
+              ? task -> AsyncCalls.executeOrRun(blockingExecutor, task)
+              : Runnable::run;
+      handled = handled.thenRunAsync(() -> target.onNext(frame), executor);
+      NodeThreads.whenDone(
+          handled,
+          (_, failure) -> {
+            if (failure == null) {
+              replies.request(1);
+            } else {
+              target.onError(failure);
+              synchronized (replies) {
+                replies.onError(failure);
+              }
+            }
+          });
     }
 
     private RequestException rejection(PeerFrame frame) {

@@ -123,13 +123,14 @@ public final class Node extends AbstractNode {
       this.snapshots =
           resources.add(new SnapshotServer(dataDir, groups::snapshots, TransferConfig.of(config)));
       this.admin = new NodeAdmin(config, profile, directory, serving, authorizer, resources);
+      this.servers = new NodeServers(this, authorizer, serving, admin);
       this.nodes =
           new NodeService(
               hello,
               group -> groups.find(group).map(Group::peerDispatcher),
               admin::onPromotionRequest,
-              bootstrapState::onPeerConnected);
-      this.servers = new NodeServers(this, authorizer, serving, admin);
+              bootstrapState::onPeerConnected,
+              servers.grpc.blockingExecutor());
       servers.grpc.addForPeers(nodes, peers);
       servers.serveCopies(snapshots, this::shipper, true, peers);
       this.backups = new BackupScheduler(config, snapshots, serving::backupTurn);

@@ -11,6 +11,7 @@ import io.quorate.proto.internal.v1.PeerHello;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.rpc.Dialer;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import java.time.Duration;
@@ -19,7 +20,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -83,7 +83,6 @@ final class PeerConnection {
   private final PeerFrameHeaderCodec frames;
   private final Supplier<PeerHello> hello;
   private final PeerConnectionListener listener;
-  private final Executor sender;
   private final Consumer<Deadline> sweepBy;
   private final LongSupplier clock;
   private final Duration reconnectDelay;
@@ -99,6 +98,7 @@ final class PeerConnection {
   private volatile boolean silentFormerLeader;
 
   private volatile long incarnation;
+  private volatile boolean connected;
   private volatile boolean connectionBroken;
   private final RoundTripEstimator roundTrips = new RoundTripEstimator();
 
@@ -121,9 +121,6 @@ final class PeerConnection {
   /**
    * Creates a connection without dialing the peer.
    *
-   * @param sender the executor that dials and sends requests. Without it, a thread that serves
-   *     clients could be delayed by running the tasks that other callers have queued on this
-   *     connection
    * @param sweepBy requests a call of {@link #sweep} at the given time or earlier
    */
   PeerConnection(
@@ -133,7 +130,6 @@ final class PeerConnection {
       PeerFrameHeaderCodec frames,
       Supplier<PeerHello> hello,
       PeerConnectionListener listener,
-      Executor sender,
       Consumer<Deadline> sweepBy,
       LongSupplier clock,
       Duration reconnectDelay,
@@ -144,7 +140,6 @@ final class PeerConnection {
     this.frames = frames;
     this.hello = hello;
     this.listener = listener;
-    this.sender = sender;
     this.sweepBy = sweepBy;
     this.clock = clock;
     this.nextDialAt = clock.getAsLong();
@@ -214,7 +209,7 @@ final class PeerConnection {
                   + " bytes in flight to node "
                   + peer));
     }
-    context.executeLater(
+    submit(
         () -> {
           // Register the request as pending only here, inside the synchronization context. If it
           // were registered earlier, a handshake that completes in the meantime would send the
@@ -223,19 +218,27 @@ final class PeerConnection {
           sweepBy.accept(sendBy);
           send(request);
         });
-    sender.execute(context::drain);
     return request.response;
   }
 
+  /** Runs a task on the calling thread, unless it may have to dial, which takes milliseconds. */
+  private void submit(Runnable task) {
+    context.executeLater(task);
+    if (connected) {
+      context.drain();
+    } else {
+      AsyncCalls.REPLIES.execute(context::drain);
+    }
+  }
+
   void sendNotification(PeerFrame frame) {
-    context.executeLater(
+    submit(
         () -> {
           Stream open = ensureStream();
           if (open != null && open.handshakeDone && open.requests.isReady()) {
             write(open, frames.stamp(frame.toBuilder()));
           }
         });
-    sender.execute(context::drain);
   }
 
   /**
@@ -352,6 +355,7 @@ final class PeerConnection {
     }
     if (!source.handshakeDone) {
       source.handshakeDone = true;
+      connected = true;
       connectionBroken = false;
       wrongPeerReason = "";
       backoff = BACKOFF_MIN;
@@ -435,6 +439,7 @@ final class PeerConnection {
       return;
     }
     stream = null;
+    connected = false;
     if (!closed) {
       // Notify the listener before failing the requests. If the lost peer is the leader, this node
       // should know that by the time the requests are retried.

@@ -5,7 +5,6 @@ import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.PeerHello;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.concurrent.BackgroundTask;
-import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.PeerAddress;
@@ -17,9 +16,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -46,20 +42,6 @@ public final class PeerConnectionManager
   private final Logger log;
   private final PeerFrameHeaderCodec frames;
   private final ConcurrentHashMap<String, PeerConnection> connections = new ConcurrentHashMap<>();
-
-  /**
-   * The single thread that sends requests on all peer connections. After shutdown, a submitted task
-   * runs on the calling thread instead, so that its request fails rather than hangs.
-   */
-  private final ExecutorService sender =
-      new ThreadPoolExecutor(
-          1,
-          1,
-          0,
-          TimeUnit.SECONDS,
-          new LinkedBlockingQueue<>(),
-          NodeThreads.platform().name("quorate-peer-connections").factory(),
-          (task, executor) -> task.run());
 
   private final BackgroundTask sweepTask;
 
@@ -159,7 +141,6 @@ public final class PeerConnectionManager
                         frames,
                         () -> hello(peer),
                         this,
-                        sender,
                         this::sweepBy,
                         clock,
                         reconnectDelay,
@@ -249,7 +230,6 @@ public final class PeerConnectionManager
       }
     }
     connections.clear();
-    sender.shutdown();
   }
 
   private void awaitTermination(ManagedChannel channel) {

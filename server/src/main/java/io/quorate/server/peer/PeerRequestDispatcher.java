@@ -45,12 +45,16 @@ import java.util.function.BooleanSupplier;
  * Serves the streams that peers open to this node, and dispatches each frame to the handler that is
  * registered for its kind. The requesting side limits the number of in-flight requests per stream.
  *
- * <p>All handlers must be registered before the first call to {@link #serve}. They run on a gRPC
- * event loop, must not block, and report failures as {@link RequestException}.
+ * <p>All handlers must be registered before the first call to {@link #serve}. They report failures
+ * as {@link RequestException}. A handler delays the stream's later frames, and runs on a gRPC event
+ * loop unless it {@linkplain #mayBlock may block}.
  */
 public final class PeerRequestDispatcher implements AutoCloseable {
   /** The backlog of responses to one peer above which large results of writes are dropped. */
   private static final long MAX_UNSENT_BYTES = 2L * Dialer.MAX_FRAME_BYTES;
+
+  /** The size of forwarded writes above which their validation would hold up an event loop. */
+  private static final int MAX_INLINE_BYTES = 64 << 10;
 
   /** Computes the response to a request from the peer with the given ID. */
   public interface RequestHandler {
@@ -82,6 +86,15 @@ public final class PeerRequestDispatcher implements AutoCloseable {
     this.healthy = healthy;
     this.frames = PeerFrameHeaderCodec.of(consensus.groupId());
     onRequest(KindCase.TERM_REQUEST, (_, _) -> CompletableFuture.completedFuture(term()));
+  }
+
+  /** Returns false for the frames that are part of a client's small write or linearizable read. */
+  public static boolean mayBlock(PeerFrame frame) {
+    return switch (frame.getKindCase()) {
+      case TERM_REQUEST, READ_INDEX_REQUEST -> false;
+      case FORWARD -> frame.getSerializedSize() > MAX_INLINE_BYTES;
+      default -> true;
+    };
   }
 
   public void onRequest(KindCase kind, RequestHandler handler) {
@@ -158,7 +171,7 @@ public final class PeerRequestDispatcher implements AutoCloseable {
     private final ServerCallStreamObserver<PeerFrame> replies;
     // The ID of the connected peer is empty until the handshake provides it.
     private String peer = "";
-    // This flag needs no lock, because only gRPC's callbacks access it, and they run one at a time.
+    // This flag needs no lock, because frames are handled one at a time.
     private boolean handshakeDone;
     private boolean terminated;
 
@@ -194,6 +207,7 @@ public final class PeerRequestDispatcher implements AutoCloseable {
       streams.remove(this);
       synchronized (replies) {
         if (!terminated) {
+          terminated = true;
           replies.onCompleted();
         }
       }

@@ -6,7 +6,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Sends requests and one-way notifications to the other members. Implementations are thread-safe
- * and never block.
+ * and never block. Sending may run the callbacks of other requests and of connection listeners, so
+ * callers must not hold a lock.
  */
 public interface PeerTransport {
   /**

@@ -47,12 +47,18 @@ public final class ProgressRequester implements BackgroundTask.Work {
   }
 
   @Override
-  public synchronized void run() {
+  public void run() {
+    if (takeTurn()) {
+      replicator.otherMemberIds().forEach(id -> transport.sendNotification(id, REQUEST));
+    }
+  }
+
+  private synchronized boolean takeTurn() {
     long now = nanoTime.getAsLong();
     if (now - lastRequestNanos < REQUEST_INTERVAL_NANOS || !isWaiting.getAsBoolean()) {
-      return;
+      return false;
     }
     lastRequestNanos = now;
-    replicator.otherMemberIds().forEach(id -> transport.sendNotification(id, REQUEST));
+    return true;
   }
 }

@@ -165,9 +165,7 @@ public final class WriteForwarder implements WriteApi {
   }
 
   private CompletableFuture<WriteReply> replyTo(ForwardedWrite write) {
-    return write
-        .reply
-        .orTimeout(write.deadline.remaining().plus(TIMEOUT_GRACE).toNanos(), TimeUnit.NANOSECONDS)
+    return AsyncCalls.orTimeout(write.reply, write.deadline.remaining().plus(TIMEOUT_GRACE))
         .whenComplete(
             (_, failure) -> {
               boolean timedOut = failure instanceof TimeoutException;

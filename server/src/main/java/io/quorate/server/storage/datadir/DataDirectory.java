@@ -66,8 +66,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   private final Path root;
   private final DirectoryLock lock;
 
-  @GuardedBy("this")
-  private NodeIdentityRecord record;
+  /** Written under the monitor, which event loops must not take: it is held during fsyncs. */
+  private volatile NodeIdentityRecord record;
 
   /** The reason why the cluster removed this node, or null if it is not known to be removed. */
   private volatile @Nullable String removalReason;
@@ -269,7 +269,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   }
 
   @Override
-  public synchronized Optional<GroupSpec> enteredGroup() {
+  public Optional<GroupSpec> enteredGroup() {
     return Optional.ofNullable(record.group());
   }
 
