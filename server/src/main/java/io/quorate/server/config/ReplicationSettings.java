@@ -133,8 +133,8 @@ public final class ReplicationSettings {
           "replication.sync_interval",
           duration(ofMillis(5), ofHours(24)),
           SettingDefault.Derived.sameAs(ElectionSettings.HEARTBEAT_INTERVAL),
-          "The longest time for which the leader leaves a member without an update. Writes are"
-              + " always sent at once, so this only shortens raft.heartbeat_interval and never"
+          "The longest time for which the leader leaves a member without an update. Writes are sent"
+              + " without waiting for it, so this only shortens raft.heartbeat_interval and never"
               + " delays replication.");
 
   public static final Setting<Duration> RECONNECT_DELAY =

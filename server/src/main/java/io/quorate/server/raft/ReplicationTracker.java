@@ -60,7 +60,13 @@ public final class ReplicationTracker {
     private long applied = -1;
     private long lastReplyNanos;
     private boolean replied;
+    private volatile boolean backlogged;
     private volatile Runnable wake = () -> {};
+
+    /** Returns whether the follower has reported that it is far behind in applying entries. */
+    public boolean isBacklogged() {
+      return backlogged;
+    }
 
     /** Sets the callback that wakes the leader thread that replicates the log to this follower. */
     public void setWakeCallback(Runnable appender) {
@@ -119,6 +125,13 @@ public final class ReplicationTracker {
       all = List.copyOf(members.values());
     }
     all.forEach(member -> member.wake.run());
+  }
+
+  public synchronized void setBacklogged(String peer, boolean backlogged) {
+    Member member = members.get(peer);
+    if (member != null) {
+      member.backlogged = backlogged;
+    }
   }
 
   /** Records the applied index that a member reported. */

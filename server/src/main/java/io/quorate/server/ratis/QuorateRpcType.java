@@ -86,6 +86,7 @@ public final class QuorateRpcType implements RpcType {
               group.fence(),
               () -> host.isUnreachable(follower.getId()),
               group.host()::cappedCommitIndex,
+              new AppendPacer(member::isBacklogged, System::nanoTime),
               new ReplicationLimit(
                   follower.getId(),
                   division::getRaftConf,
@@ -125,6 +126,7 @@ public final class QuorateRpcType implements RpcType {
     private final LongUnaryOperator highWatermark;
     private final CommitNotificationTimer commitNotifier = new CommitNotificationTimer();
     private final AppendWindow window;
+    private final AppendPacer pacer;
     private final ReplicationLimit limit;
 
     /** The term in which this node was elected leader. */
@@ -171,8 +173,10 @@ public final class QuorateRpcType implements RpcType {
         RaftFence fence,
         BooleanSupplier unreachable,
         LongUnaryOperator highWatermark,
+        AppendPacer pacer,
         ReplicationLimit limit) {
       super(division, state, follower);
+      this.pacer = pacer;
       this.progress = state;
       this.term = division.getInfo().getCurrentTerm();
       this.highWatermark = highWatermark;
@@ -191,6 +195,10 @@ public final class QuorateRpcType implements RpcType {
       return awaitsConnection || awaitsSnapshot || fence.isRaised();
     }
 
+    private long pacingMs() {
+      return pacer.remainingMs(() -> highWatermarkIndex() >= getFollower().getNextIndex());
+    }
+
     private long pauseMs() {
       return Math.min(intervalMs, MAX_PAUSE_MS);
     }
@@ -206,7 +214,9 @@ public final class QuorateRpcType implements RpcType {
 
     @Override
     public boolean hasAppendEntries() {
-      return super.hasAppendEntries() && window.admits(getFollower().getNextIndex());
+      return super.hasAppendEntries()
+          && window.admits(getFollower().getNextIndex())
+          && pacingMs() == 0;
     }
 
     /**
@@ -286,6 +296,9 @@ public final class QuorateRpcType implements RpcType {
           return null;
         }
         entriesSent = request.getEntriesCount() > 0;
+        if (entriesSent) {
+          pacer.onSent(request.getSerializedSize());
+        }
         commitNotifier.onAppendSent(request.getLeaderCommit(), entriesSent, System.nanoTime());
         return request;
       }
@@ -328,6 +341,10 @@ public final class QuorateRpcType implements RpcType {
       // wakes this thread.
       inLongSleep = true;
       long maxMs = getHeartbeatWaitTimeMs();
+      long pacingMs = pacingMs();
+      if (pacingMs > 0) {
+        maxMs = Math.min(maxMs, pacingMs);
+      }
       if (hasAppendEntries()) {
         // No callback reports that the entries can be sent, so poll at a growing interval.
         long pollMs = entriesMustWait() ? 1 + blockedPolls++ / 16 : 0;
@@ -342,7 +359,7 @@ public final class QuorateRpcType implements RpcType {
           canSendCommitIndex()
               ? commitNotifier.waitMs(highWatermarkIndex(), System.nanoTime(), maxMs)
               : maxMs;
-      inLongSleep = waitMs > CommitNotificationTimer.MAX_DELAY_MS;
+      inLongSleep = pacingMs == 0 && waitMs > CommitNotificationTimer.MAX_DELAY_MS;
       return waitMs;
     }
 
@@ -363,7 +380,7 @@ public final class QuorateRpcType implements RpcType {
       if (hasUnsentCommit) {
         commitNotifier.onCommit(System.nanoTime());
       }
-      if (shouldSendAppendEntries() || (hasUnsentCommit && inLongSleep)) {
+      if (shouldSendAppendEntries() || (inLongSleep && (hasUnsentCommit || pacingMs() > 0))) {
         super.notifyLogAppender();
       }
     }
@@ -376,7 +393,8 @@ public final class QuorateRpcType implements RpcType {
     private boolean canSendCommitIndex() {
       return !isPaused()
           && !hasPendingDataRequests()
-          && highWatermarkIndex() > getFollower().getCommitIndex();
+          && highWatermarkIndex() > getFollower().getCommitIndex()
+          && pacingMs() == 0;
     }
 
     /**

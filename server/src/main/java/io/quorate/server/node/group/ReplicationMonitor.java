@@ -144,6 +144,7 @@ final class ReplicationMonitor implements ProgressReporter.Source {
     if (report.hasConfiguration()) {
       configurationChecker.onReport(report.getNodeId(), report.getConfiguration());
     }
+    core.tracker.setBacklogged(report.getNodeId(), report.getBacklogged());
     core.tracker.onApplied(report.getNodeId(), report.getAppliedIndex());
     lagMonitor.onProgress(report);
     core.holds.onFollowerReport(

@@ -29,6 +29,9 @@ public final class ProgressReporter implements BackgroundTask.Work {
   /** How soon {@link #reportChange} must follow an entry while {@link #isRequested} holds. */
   public static final Duration REQUESTED_DELAY = Duration.ofMillis(5);
 
+  /** More unapplied entries than a busy follower has between two of its batches. */
+  private static final long BACKLOG_ENTRIES = 256;
+
   private static final long REQUEST_DURATION_NANOS = Duration.ofSeconds(1).toNanos();
 
   /** The local state that the reports describe. */
@@ -125,7 +128,8 @@ public final class ProgressReporter implements BackgroundTask.Work {
         Progress.newBuilder()
             .setNodeId(replicator.self())
             .setTerm(position.term())
-            .setAppliedIndex(position.index());
+            .setAppliedIndex(position.index())
+            .setBacklogged(replicator.commitIndex() - position.index() > BACKLOG_ENTRIES);
     source.describe(report);
     transport.sendNotification(
         leadership.leader(), PeerFrame.newBuilder().setProgress(report).build());
