@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.Security;
+import java.util.List;
 
 /**
  * Sets the node's defaults for Netty and JDK system properties. Values given on the JVM command
@@ -39,6 +40,13 @@ public final class SystemPropertyDefaults {
     setDefault("jdk.http.auth.tunneling.disabledSchemes", "");
     setDefault(GRPC + "allocator.maxOrder", MAX_ORDER_FOR_1_MIB_CHUNKS);
     setDefault(RATIS + "allocator.maxOrder", MAX_ORDER_FOR_1_MIB_CHUNKS);
+    // With twice as many, which is the default, more requests pass from one loop to another.
+    String loops = Integer.toString(Math.max(2, Runtime.getRuntime().availableProcessors()));
+    for (String netty : List.of(GRPC, RATIS)) {
+      setDefault(netty + "eventLoopThreads", loops);
+      setDefault(netty + "allocator.numDirectArenas", loops);
+      setDefault(netty + "allocator.numHeapArenas", loops);
+    }
     // Netty's Flight Recorder events are unused and cost a tenth of the startup time. The copy of
     // Netty in Ratis has no such events.
     setDefault(GRPC + "jfr.enabled", "false");
