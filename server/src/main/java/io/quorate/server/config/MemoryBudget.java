@@ -123,7 +123,9 @@ public record MemoryBudget(
     List<String> options = new ArrayList<>();
     if (includeHeap) {
       options.add("-Xmx" + heapBytes / MIB + "m");
-      options.add("-Xms" + Math.min(heapBytes, defaultHeap(MIN_BYTES)) / MIB + "m");
+      // In a smaller initial heap, G1 would start to mark after every young collection.
+      options.add("-XX:InitialHeapSize=96m");
+      options.add("-XX:MinHeapSize=32m");
       options.add("-XX:MaxDirectMemorySize=" + maxDirectBytes() / MIB + "m");
       options.add("-D" + ProcessMemory.SIZED_PROPERTY + "=true");
     }
