@@ -4,7 +4,9 @@ import argparse
 import asyncio
 import base64
 import json
+import os
 import subprocess
+from pathlib import Path
 from time import monotonic
 
 NODES = range(3)
@@ -66,6 +68,16 @@ class Cluster:
         send_signal(self.processes[node])
         await asyncio.to_thread(self.processes[node].wait)
         self.disconnect(node)
+
+    def cpu_s(self, node):
+        """Returns the CPU time of a running node, including that of its launcher."""
+        fields = Path(f"/proc/{self.processes[node].pid}/stat").read_text().rpartition(")")[2]
+        return sum(map(int, fields.split()[11:15])) / os.sysconf("SC_CLK_TCK")
+
+    def memory_mib(self, node):
+        """Returns the resident memory of a running node, without mapped files."""
+        status = Path(f"/proc/{self.processes[node].pid}/status").read_text()
+        return int(status.partition("RssAnon:")[2].split()[0]) // 1024
 
     def disconnect(self, node):
         while self.idle[node]:

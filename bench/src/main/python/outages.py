@@ -87,19 +87,22 @@ async def kill_leaders(cluster, load):
         winner = await cluster.leader()
         avoidable = winner == restarted and not cluster.had_longest_log(winner)
         ready_s = await cluster.restart(victim)
+        cpu_s = cluster.cpu_s(victim)
         await asyncio.sleep(3)
-        kills.append((pause_ms, ready_s, winner == restarted, avoidable))
+        kills.append((pause_ms, ready_s, cpu_s, winner == restarted, avoidable))
         print(
             f"  n{victim} killed, n{winner} elected{' (just restarted)' * (winner == restarted)}:"
-            f" pause {pause_ms} ms, ready after {ready_s:.1f} s, {load.late(began)} late puts",
+            f" pause {pause_ms} ms, ready after {ready_s:.1f} s ({cpu_s:.1f} s of CPU time),"
+            f" {load.late(began)} late puts",
             file=sys.stderr,
         )
         restarted = victim
-    pauses, ready, wins, avoidable = zip(*kills, strict=True)
+    pauses, ready, cpu, wins, avoidable = zip(*kills, strict=True)
     return {
         "first_kill_pause_ms": pauses[0],
         "kill_pause_ms": statistics.median(pauses),
         "ready_after_kill_s": round(statistics.median(ready), 1),
+        "cpu_after_kill_s": round(statistics.median(cpu), 1),
         "restarted_node_wins": sum(wins),
         "wins_without_longest_log": sum(avoidable),
     }
@@ -122,6 +125,17 @@ async def restart_all(cluster, load):
     }
 
 
+async def restart_idle(cluster):
+    """Restarts each follower without load."""
+    leader = await cluster.leader()
+    cpu = []
+    for node in set(NODES) - {leader}:
+        await cluster.stop(node, subprocess.Popen.terminate)
+        await cluster.restart(node)
+        cpu.append(cluster.cpu_s(node))
+    return {"idle_restart_cpu_s": round(statistics.median(cpu), 2)}
+
+
 async def measure(cluster):
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, asyncio.current_task().cancel)
     load = Load(cluster)
@@ -138,9 +152,11 @@ async def measure(cluster):
             running = tasks.create_task(load.run())
             await asyncio.sleep(warm_up_s)
             result["warm_up_late_puts"] = load.late(began)
+            result["memory_mib"] = statistics.median(map(cluster.memory_mib, NODES))
             result |= await kill_leaders(cluster, load)
             result |= await restart_all(cluster, load)
             running.cancel()
+        result |= await restart_idle(cluster)
     finally:
         for node in cluster.processes:
             await cluster.stop(node, subprocess.Popen.kill)
