@@ -30,8 +30,8 @@ public final class NodeChannels implements AutoCloseable {
   }
 
   /**
-   * Returns the long-lived channel to an address. Resets the channel's reconnect backoff, which
-   * gRPC would otherwise let grow to minutes.
+   * Returns the channel for the next call to an address; do not keep it. Resets the channel's
+   * reconnect backoff, which gRPC would otherwise let grow to minutes.
    */
   public Channel to(String address) {
     ManagedChannel channel = channels.computeIfAbsent(address, dialer::dial);
@@ -48,8 +48,11 @@ public final class NodeChannels implements AutoCloseable {
    */
   public void redial(String address) {
     ManagedChannel channel = channels.get(address);
-    if (channel != null && channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
-      channel.enterIdle();
+    // The channel is replaced, because enterIdle() can take effect after the next call has failed.
+    if (channel != null
+        && channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE
+        && channels.remove(address, channel)) {
+      channel.shutdown();
     }
   }
 

@@ -16,6 +16,7 @@ import io.quorate.proto.internal.v1.PromotionStepRequest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -28,23 +29,63 @@ class NodeChannelsTest {
   @Test
   void theFirstCallAfterRedialReachesARestartedNode() throws Exception {
     try (NodeChannels channels = new NodeChannels()) {
-      Server node = listen(0);
-      int port = node.getPort();
-      String address = "127.0.0.1:" + port;
-      node.shutdownNow().awaitTermination();
-      assertEquals(Status.Code.UNAVAILABLE, call(channels.to(address)));
-      // Wait for the channel's state to change, because gRPC fails the call before it updates that
-      // state.
-      var channel = (ManagedChannel) channels.to(address);
-      await().until(() -> channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE);
+      assertRedialReaches(channels, failToConnect(channels));
+    }
+  }
 
-      node = listen(port);
+  /** gRPC changes a channel's state later if another thread is working on the channel. */
+  @Test
+  void redialTakesEffectWhileAnotherThreadIsWorkingOnTheChannel() throws Exception {
+    var done = new CompletableFuture<Void>();
+    try (NodeChannels channels = new NodeChannels()) {
+      int port = failToConnect(channels);
+      var channel = (ManagedChannel) channels.to("127.0.0.1:" + port);
+      // The state differs from READY, so the callback runs at once. It must not run on a transport
+      // thread, which the server may need.
+      await()
+          .until(
+              () -> {
+                var ran = new CompletableFuture<Boolean>();
+                Thread.startVirtualThread(
+                    () ->
+                        channel.notifyWhenStateChanged(
+                            ConnectivityState.READY,
+                            () -> {
+                              boolean ownThread = Thread.currentThread().isVirtual();
+                              ran.complete(ownThread);
+                              if (ownThread) {
+                                done.join();
+                              }
+                            }));
+                return ran.join();
+              });
       try {
-        channels.redial(address);
-        assertEquals(Status.Code.UNIMPLEMENTED, call(channels.to(address)));
+        assertRedialReaches(channels, port);
       } finally {
-        node.shutdownNow().awaitTermination();
+        done.complete(null);
       }
+    }
+  }
+
+  /** Returns a free port, to which the channel has failed to connect. */
+  private static int failToConnect(NodeChannels channels) throws Exception {
+    Server node = listen(0);
+    int port = node.getPort();
+    node.shutdownNow().awaitTermination();
+    var channel = (ManagedChannel) channels.to("127.0.0.1:" + port);
+    assertEquals(Status.Code.UNAVAILABLE, call(channel));
+    // gRPC fails the call before it updates the channel's state.
+    await().until(() -> channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE);
+    return port;
+  }
+
+  private static void assertRedialReaches(NodeChannels channels, int port) throws Exception {
+    Server node = listen(port);
+    try {
+      channels.redial("127.0.0.1:" + port);
+      assertEquals(Status.Code.UNIMPLEMENTED, call(channels.to("127.0.0.1:" + port)));
+    } finally {
+      node.shutdownNow().awaitTermination();
     }
   }
 
