@@ -36,7 +36,7 @@ public final class LauncherOptions {
     var process = ProcessMemory.ofLauncher(environment);
     try {
       var config = NodeConfig.load(file, environment, parsed.overrides(), process);
-      var options = config.memory().map(budget -> budget.jvmOptions(!process.hasFixedHeap()));
+      var options = config.memory().map(budget -> budget.jvmOptions(process));
       return List.of(
           String.join(" ", options.orElse(List.of())),
           config.dataDir().toAbsolutePath().toString());

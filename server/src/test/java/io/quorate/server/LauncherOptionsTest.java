@@ -80,6 +80,14 @@ class LauncherOptionsTest {
         List.of("-Xmx2048m"), heap(Map.of("QUORATE_JVM_OPTS", "-Xms2g"), "--config", file));
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"-Xms170m", "-XX:InitialHeapSize=170m", "-XX:MinHeapSize=170m"})
+  void theOperatorsInitialHeapSizeIsNotOverridden(String option) {
+    var options =
+        LauncherOptions.of(List.of("--config", file), Map.of("JAVA_TOOL_OPTIONS", option));
+    assertLinesMatch(List.of("-Xmx288m (?!.*HeapSize).*"), options.subList(0, 1));
+  }
+
   @Test
   void aBudgetOfZeroLeavesTheOptionsToTheJvm() {
     assertEquals(

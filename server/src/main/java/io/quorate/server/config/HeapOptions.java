@@ -31,6 +31,7 @@ final class HeapOptions {
   private static final Pattern MAX_HEAP = Pattern.compile("(?:-Xmx|-XX:MaxHeapSize=)" + SIZE);
   private static final Pattern INITIAL_HEAP =
       Pattern.compile("(?:-Xms|-XX:InitialHeapSize=)" + SIZE);
+  private static final Pattern MIN_HEAP = Pattern.compile("(?:-Xms|-XX:MinHeapSize=)" + SIZE);
   private static final Pattern MAX_RAM = Pattern.compile("-XX:MaxRAM=" + SIZE);
   private static final Pattern MAX_RAM_PERCENTAGE =
       Pattern.compile("-XX:MaxRAMPercentage=(\\d+\\.?\\d*)");
@@ -66,9 +67,9 @@ final class HeapOptions {
     }
   }
 
-  /** Returns the initial heap size, or 0 if no option sets it. */
+  /** Returns the larger of the initial and the minimum heap size, or 0 if no option sets either. */
   long initialBytes() {
-    return size(INITIAL_HEAP).orElse(0L);
+    return Math.max(size(INITIAL_HEAP).orElse(0L), size(MIN_HEAP).orElse(0L));
   }
 
   /** Returns whether an option determines the maximum heap size. */

@@ -114,18 +114,16 @@ public record MemoryBudget(
     return heapBytes + 2 * recordCacheBytes;
   }
 
-  /**
-   * Returns the JVM options that implement this budget.
-   *
-   * @param includeHeap false if the operator has chosen the heap size
-   */
-  public List<String> jvmOptions(boolean includeHeap) {
+  /** Returns the JVM options that implement this budget, except sizes that the operator has set. */
+  public List<String> jvmOptions(ProcessMemory process) {
     List<String> options = new ArrayList<>();
-    if (includeHeap) {
+    if (!process.hasFixedHeap()) {
       options.add("-Xmx" + heapBytes / MIB + "m");
-      // In a smaller initial heap, G1 would start to mark after every young collection.
-      options.add("-XX:InitialHeapSize=96m");
-      options.add("-XX:MinHeapSize=32m");
+      if (!process.hasInitialHeap()) {
+        // In a smaller initial heap, G1 would start to mark after every young collection.
+        options.add("-XX:InitialHeapSize=96m");
+        options.add("-XX:MinHeapSize=32m");
+      }
       options.add("-XX:MaxDirectMemorySize=" + maxDirectBytes() / MIB + "m");
       options.add("-D" + ProcessMemory.SIZED_PROPERTY + "=true");
     }

@@ -87,6 +87,10 @@ public final class ProcessMemory {
     return List.of("-Xmx" + heapMib + "m", "-D" + SIZED_PROPERTY + "=true");
   }
 
+  boolean hasInitialHeap() {
+    return initialHeapBytes > 0;
+  }
+
   Optional<RawSettingValue> defaultBudget() {
     return defaultBudget;
   }
