@@ -202,7 +202,7 @@ public final class Main {
         budget.totalBytes() >> 20,
         budget.heapBytes() >> 20);
     MemoryMonitor.ofThisProcess().enable(budget.totalBytes(), budget.usableBytes());
-    HeapTrimmer.start();
+    HeapSizer.start();
   }
 
   /**

@@ -1,8 +1,6 @@
 package io.quorate.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
 import java.lang.management.ManagementFactory;
@@ -10,36 +8,36 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-class HeapTrimmerTest {
+class HeapSizerTest {
   private static final long HEAP_BYTES = 64 << 20;
 
   private final HotSpotDiagnosticMXBean jvm =
       ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
   private final List<String> original = options();
-  private final HeapTrimmer trimmer = new HeapTrimmer(jvm);
+  private final HeapSizer sizer = new HeapSizer(jvm);
   private long allocatedBytes;
 
   @Test
-  void trimsOnceAfterEachLoadThatHasGrownTheHeap() {
+  void growsUnderEachLoadAndTrimsOnceAfterIt() {
+    var growing = List.of("75", "100", "0");
     for (int load = 0; load < 2; load++) {
       for (int i = 0; i < 10; i++) {
-        assertFalse(isTrimmingAfter(HeapTrimmer.LIGHT_LOAD_BYTES, 4 * HEAP_BYTES));
+        assertEquals(growing, optionsAfter(HeapSizer.LIGHT_LOAD_BYTES, 4 * HEAP_BYTES));
       }
-      for (int i = 1; i < HeapTrimmer.QUIET_INTERVALS; i++) {
-        assertFalse(isTrimmingAfter(0, 4 * HEAP_BYTES));
+      for (int i = 1; i < HeapSizer.QUIET_INTERVALS; i++) {
+        assertEquals(growing, optionsAfter(0, 4 * HEAP_BYTES));
       }
-      assertTrue(isTrimmingAfter(0, 4 * HEAP_BYTES));
+      assertEquals(List.of("20", "40", "1000"), optionsAfter(0, 4 * HEAP_BYTES));
       for (int i = 0; i < 10; i++) {
-        assertFalse(isTrimmingAfter(0, HEAP_BYTES));
+        assertEquals(original, optionsAfter(0, HEAP_BYTES));
       }
     }
-    assertEquals(original, options());
   }
 
-  private boolean isTrimmingAfter(long allocated, long heapBytes) {
+  private List<String> optionsAfter(long allocated, long heapBytes) {
     allocatedBytes += allocated;
-    trimmer.poll(allocatedBytes, heapBytes);
-    return !options().equals(original);
+    sizer.poll(allocatedBytes, heapBytes);
+    return options();
   }
 
   private List<String> options() {
