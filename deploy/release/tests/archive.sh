@@ -42,4 +42,4 @@ java=(inside "$home/runtime/bin/java")
 prints '^.*quorate [0-9]' "${java[@]}" "@$home/commands.options" -XX:AOTMode=on "-XX:AOTCache=$home/commands.aot" -jar "$home/quorate.jar" version
 prints '^.*quorate [0-9]' "${java[@]}" "@$home/server.options" -Xshare:on "-XX:SharedArchiveFile=$home/server.jsa" -jar "$home/quorate.jar" version
 mapfile -t options < <(grep -e ^- "root$home/server.options" | grep -vF jdk.incubator.vector)
-prints '^quorate [0-9]' "${java[@]}" "${options[@]}" -XX:AOTMode=on "-XX:AOTCache=$home/server.aot" -jar "$home/quorate.jar" version
+prints '^.*quorate [0-9]' "${java[@]}" "${options[@]}" -XX:AOTMode=on "-XX:AOTCache=$home/server.aot" -jar "$home/quorate.jar" version

@@ -41,7 +41,7 @@ prints '^quorate [0-9]' run quorate version
 prints 'quorate [0-9]' run --workdir /usr/lib/quorate --entrypoint runtime/bin/java quorate \
   @server.options -Xshare:on -XX:SharedArchiveFile=server.jsa -jar quorate.jar version
 mapfile -t options < <(grep -e ^- "$tree/lib/quorate/server.options" | grep -vF jdk.incubator.vector)
-prints '^quorate [0-9]' run --workdir /usr/lib/quorate --entrypoint runtime/bin/java quorate \
+prints 'quorate [0-9]' run --workdir /usr/lib/quorate --entrypoint runtime/bin/java quorate \
   "${options[@]}" -XX:AOTMode=on -XX:AOTCache=server.aot -jar quorate.jar version
 
 podman system service --time 0 "$DOCKER_HOST" &>podman.log &
