@@ -31,6 +31,7 @@ class FaultExplorerIT {
         "consensus halt:follower add isolate:leader repair",
         "consensus fail-writes:follower promote",
         "sync hold-sent:leader check-late",
+        "semi-sync block-peer-from:leader check",
       })
   void survives(String plan) {
     new FaultExplorer().run(Plan.parse(plan), TestSeed.value());

@@ -41,6 +41,7 @@ public final class NodeFaults {
   private volatile CountDownLatch ended = new CountDownLatch(1);
 
   private volatile Runnable diskDelay = () -> {};
+  private volatile boolean hasSlowDisk;
   private volatile boolean hasBlockedThread;
   private volatile boolean hadBlockedThread;
 
@@ -115,6 +116,7 @@ public final class NodeFaults {
   public void slowDisk(Duration delay) {
     var sleep = sleep(delay);
     diskDelay = sleep;
+    hasSlowDisk = true;
     division()
         .map(RaftServer.Division::getRaftLog)
         .ifPresent(
@@ -133,9 +135,14 @@ public final class NodeFaults {
 
   /** Releases the blocked threads, and restores the speed of the disk. */
   public synchronized void end() {
+    hasSlowDisk = false;
     hasBlockedThread = false;
     ended.countDown();
     ended = new CountDownLatch(1);
+  }
+
+  public boolean hasSlowDisk() {
+    return hasSlowDisk;
   }
 
   /** Returns whether a thread has reached the point at which it is blocked. */

@@ -12,6 +12,7 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.HealthFault;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import java.io.IOException;
@@ -33,10 +34,11 @@ import java.util.stream.Stream;
  *
  * <ul>
  *   <li>{@code /readyz} succeeds only if a linearizable read on that node does, and always then
- *       unless a fault impairs the node. Witnesses are exempt, and an appointed primary without its
- *       write quorum needs to serve only weaker reads.
+ *       unless a fault impairs the node. Witnesses are exempt, and an appointed primary that cannot
+ *       reach enough replicas needs to serve only weaker reads.
  *   <li>{@code /writable} succeeds only if a write that is sent to that node does.
- *   <li>{@code /livez} fails if, and only if, the node has a blocked thread.
+ *   <li>{@code /livez} fails if, and only if, the node has a blocked thread. It may succeed while
+ *       the disk is slow, because the thread could be waiting for the disk.
  *   <li>The status is writable only if some node accepts a write. It is not healthy while a member
  *       serves no reads or has a blocked thread, and names that member if any other one serves.
  * </ul>
@@ -139,7 +141,8 @@ public final class TruthfulnessCheck implements AutoCloseable {
       // A single failure could cause a restart.
       throw new AssertionError(sample.node + " failed /livez without cause: " + sample.livez);
     }
-    if (isOk(sample.livez) == faults.hasBlockedThread()) {
+    var isExcused = isOk(sample.livez) && faults.hasSlowDisk();
+    if (isOk(sample.livez) == faults.hasBlockedThread() && !isExcused) {
       errors.add(
           "%s has %s blocked thread, but /livez returned %s"
               .formatted(sample.node, faults.hasBlockedThread() ? "a" : "no", sample.livez));
@@ -161,10 +164,11 @@ public final class TruthfulnessCheck implements AutoCloseable {
     try {
       var status = direct.status(REQUEST_TIMEOUT);
       var _ = direct.get("truthfulness/weak", Consistency.EVENTUAL, REQUEST_TIMEOUT);
+      var faults = status.getFaultsList().stream().map(HealthFault::getKind).toList();
+      // Replicas acknowledge entries on the Raft port, but confirm reads on the gRPC port.
       return status.getRaftConfiguration().getVoterIdsList().equals(List.of(status.getNodeId()))
-          && sample.writeFailure.isPresent()
-          && status.getFaultsList().stream()
-              .anyMatch(fault -> Set.of("write_quorum", "read").contains(fault.getKind()));
+          && (sample.writeFailure.isPresent() || faults.contains("peer_link"))
+          && (faults.contains("write_quorum") || faults.contains("read"));
     } catch (StatusRuntimeException e) {
       return false;
     }
