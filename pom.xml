@@ -25,9 +25,9 @@
   <modules>
     <module>integrations/bom</module>
     <module>deploy/build</module>
-    <module>test-support</module>
+    <module>chaos-tests/support</module>
     <module>proto</module>
-    <module>etcd-proto</module>
+    <module>proto/etcd</module>
     <module>ratis-statemachine</module>
     <module>server</module>
     <module>client</module>

@@ -7,6 +7,7 @@
     <groupId>io.quorate</groupId>
     <artifactId>quorate</artifactId>
     <version>1.0.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>quorate-etcd-proto</artifactId>
   <name>Quorate: etcd's protocol</name>
