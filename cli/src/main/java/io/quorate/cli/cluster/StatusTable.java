@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -242,7 +243,9 @@ public final class StatusTable {
   }
 
   private static String reasons(ClusterStatus status) {
-    var text = new StringBuilder(NodeFormatter.standbys(status)).append(electionTimeouts(status));
+    // An isolation comes first, because it explains many of the other lines.
+    var text = new StringBuilder(nodeReasons(status, true));
+    text.append(NodeFormatter.standbys(status)).append(electionTimeouts(status));
     status
         .health()
         .unreplicated()
@@ -251,11 +254,16 @@ public final class StatusTable {
     status.backup().ifPresent(backup -> text.append(backup(backup)).append('\n'));
     status.archive().map(StatusTable::archive).ifPresent(text::append);
     status.health().warnings().forEach(warning -> text.append(warning).append('\n'));
-    for (var node : status.nodes()) {
-      node.reason().ifPresent(reason -> text.append(node.name() + ": " + reason + "\n"));
-    }
+    text.append(nodeReasons(status, false));
     text.append(MirrorFormatter.notes(status.mirrors(), status.health().warnings()));
     return text.isEmpty() ? "" : "\n" + text;
+  }
+
+  private static String nodeReasons(ClusterStatus status, boolean isolated) {
+    return status.nodes().stream()
+        .filter(node -> (node.state() == NodeStatus.State.ISOLATED) == isolated)
+        .flatMap(node -> node.reason().map(reason -> node.name() + ": " + reason + "\n").stream())
+        .collect(Collectors.joining());
   }
 
   /** Returns complete lines. A current error is not among them, because it is a warning. */

@@ -7,6 +7,7 @@ import io.quorate.proto.v1.HealthFault;
 import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.status.FaultKind;
+import io.quorate.status.NodeState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -36,6 +37,7 @@ record StatusCollector(UnaryRpcClient unary, Duration timeout) {
   private static final Comparator<ClusterStatus> BY_AUTHORITY =
       Comparator.comparing((ClusterStatus view) -> view.getNodesCount() > 0)
           .thenComparingLong(ClusterStatus::getEpoch)
+          .thenComparing(view -> !isIsolatedOnRequest(view))
           .thenComparing(view -> !view.getLeader().isEmpty())
           .thenComparingLong(ClusterStatus::getTerm)
           .thenComparing(StatusCollector::isFromLeader)
@@ -103,8 +105,10 @@ record StatusCollector(UnaryRpcClient unary, Duration timeout) {
     var best = byNode.values().stream().max(BY_AUTHORITY).orElseThrow();
     byNode.remove("");
     var merged = best.toBuilder();
+    // A node that was isolated on request says so itself, and its broken links follow from that.
+    var connected = byNode.values().stream().filter(view -> !isIsolatedOnRequest(view)).toList();
     for (var view : byNode.values()) {
-      unreachableFromPeers(view, byNode.values()).ifPresent(warnings::add);
+      if (connected.contains(view)) unreachableFromPeers(view, connected).ifPresent(warnings::add);
       secondLeader(view, best).ifPresent(warnings::add);
       for (var i = 0; i < merged.getNodesCount(); i++) {
         var listed = merged.getNodes(i);
@@ -184,7 +188,8 @@ record StatusCollector(UnaryRpcClient unary, Duration timeout) {
   private static NodeStatus cutOff(NodeStatus own, NodeStatus listed) {
     var links =
         own.getFaultsList().stream()
-            .filter(fault -> FaultKind.of(fault).isLink())
+            .filter(
+                fault -> FaultKind.of(fault).isLink() && NodeState.of(own) != NodeState.ISOLATED)
             .map(HealthFault::getReason)
             .filter(reason -> !own.getReason().contains(reason));
     var reasons = Stream.concat(Stream.of(own.getReason()).filter(it -> !it.isEmpty()), links);
@@ -198,6 +203,12 @@ record StatusCollector(UnaryRpcClient unary, Duration timeout) {
         .setState(works ? "isolated" : own.getState())
         .setReason(reasons.collect(Collectors.joining("; ")))
         .build();
+  }
+
+  /** Without a leader's report, only a requested isolation gives a node the state "isolated". */
+  private static boolean isIsolatedOnRequest(ClusterStatus view) {
+    var reachable = view.getNodesList().stream().filter(NodeStatus::getReachable).toList();
+    return reachable.size() == 1 && NodeState.of(reachable.get(0)) == NodeState.ISOLATED;
   }
 
   private static boolean isFromLeader(ClusterStatus view) {
