@@ -103,7 +103,7 @@ describe_head() {
 # contains a built source tree is not rebuilt.
 build_commit() { # COMMIT | DIRECTORY
   if commit_tree=$(cd "$caller" && realpath -qe -- "$1") && [ -x "$commit_tree/quorate" ]; then
-    [ -e "$commit_tree/cli/target/quorate.jar" ] || die "$commit_tree has not been built; run its ./quorate once"
+    [ -e "$commit_tree/cli/target/quorate.jar" ] || die "$commit_tree has not been built; run its ./quorate --version"
     commit=tree-${commit_tree##*/}
     [ ! -e "$commit_tree/.git" ] || commit=$(git -C "$commit_tree" rev-parse --short HEAD) || exit 3
     record_classes "$commit_tree"

@@ -199,7 +199,7 @@ tests:
           - exp_labels: {severity: warning, cluster: c}
             exp_annotations:
               summary: The leader of c keeps changing
-              description: Run quorate election list to see the cause of each change.
+              description: Run quorate leader history to see the cause of each change.
               runbook_url: docs/runbooks/warnings.md#frequent-leader-changes
       - {eval_time: 40m, alertname: QuorateFrequentLeaderChanges}
 
@@ -224,7 +224,7 @@ tests:
           - exp_labels: {severity: warning, cluster: c, peer: n2}
             exp_annotations:
               summary: n2 is 2s behind
-              description: Run quorate replication replicas to see the lag and the estimated time to catch up.
+              description: Run quorate replication status to see the lag and the estimated time to catch up.
               runbook_url: docs/runbooks/warnings.md#replica-is-lagging
       - {eval_time: 2m, alertname: QuorateReplicaFarBehind}
       - eval_time: 2m
@@ -262,7 +262,7 @@ tests:
           - exp_labels: {severity: warning, cluster: c}
             exp_annotations:
               summary: Acknowledged writes may be stored on only one data node
-              description: Bring a replica back online. Run quorate replication replicas to see their states.
+              description: Bring a replica back online. Run quorate replication status to see their states.
               runbook_url: docs/runbooks/warnings.md#writes-are-not-replicated
       - eval_time: 3m
         alertname: QuorateUnreplicatedWrites
@@ -270,7 +270,7 @@ tests:
           - exp_labels: {severity: warning, cluster: c}
             exp_annotations:
               summary: Acknowledged writes may be stored on only one data node
-              description: Bring a replica back online. Run quorate replication replicas to see their states.
+              description: Bring a replica back online. Run quorate replication status to see their states.
               runbook_url: docs/runbooks/warnings.md#writes-are-not-replicated
       - {eval_time: 4m, alertname: QuorateUnreplicatedWrites}
 
@@ -359,7 +359,7 @@ tests:
           - exp_labels: {severity: warning, cluster: c, node: m1}
             exp_annotations:
               summary: Mirror m1 is stale
-              description: Run quorate mirror list to see the reason and the lag at each hop.
+              description: Run quorate status to see the reason and the lag at each hop.
               runbook_url: docs/runbooks/warnings.md#stale-mirror
       - {eval_time: 11m, alertname: QuorateMirrorStale}
       - eval_time: 30m

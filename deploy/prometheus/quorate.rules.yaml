@@ -85,7 +85,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The leader of {{ $labels.cluster }} keeps changing"
-          description: "Run quorate election list to see the cause of each change."
+          description: "Run quorate leader history to see the cause of each change."
           runbook_url: docs/runbooks/warnings.md#frequent-leader-changes
 
   - name: quorate-replication
@@ -97,7 +97,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.peer }} is {{ $value | humanizeDuration }} behind"
-          description: "Run quorate replication replicas to see the lag and the estimated time to catch up."
+          description: "Run quorate replication status to see the lag and the estimated time to catch up."
           runbook_url: docs/runbooks/warnings.md#replica-is-lagging
       - alert: QuorateReplicaFarBehind
         expr: max by (cluster, peer) (quorate_replication_lag_seconds and on (cluster, node) quorate_raft_leader_ready == 1) > 10
@@ -119,7 +119,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Acknowledged writes may be stored on only one data node"
-          description: "Bring a replica back online. Run quorate replication replicas to see their states."
+          description: "Bring a replica back online. Run quorate replication status to see their states."
           runbook_url: docs/runbooks/warnings.md#writes-are-not-replicated
       - alert: QuorateDataDivergent
         expr: max by (cluster, node) (quorate_data_divergent) > 0
@@ -152,7 +152,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Mirror {{ $labels.node }} is stale"
-          description: "Run quorate mirror list to see the reason and the lag at each hop."
+          description: "Run quorate status to see the reason and the lag at each hop."
           runbook_url: docs/runbooks/warnings.md#stale-mirror
       - alert: QuorateMirrorResyncing
         # A file-based replica has no staleness metric, and replaces its data at every reload.

@@ -19,9 +19,9 @@ inside env -C "/opt/any directory" CDPATH=. bin/quorate version
 step "three nodes with TLS survive a crash of the leader"
 inside quorate up --tls --timeout 2m
 inside quorate kv put greeting hello
-inside quorate health --timeout 30s
-prints 'requires TLS' inside env -C / quorate health --timeout 30s
-inside quorate kill "$(inside quorate leader show -o json | jq -r .leader)"
+inside quorate node health --timeout 30s
+prints 'requires TLS' inside env -C / quorate node health --timeout 30s
+inside quorate kill "$(inside quorate status -o json | jq -r .leader)"
 prints '^hello$' inside quorate kv get greeting --timeout 30s
 
 step "search and backups have the modules that they need"

@@ -151,9 +151,9 @@ fails grep 'has the permissions' quorate-0.log
 await quorate backup verify backups/repository --key-file quorate-0-volumes/backup-key/backup.key
 
 step "a leader transfers leadership before it stops"
-leader=$(quorate leader show -o json | jq -r .leader)
+leader=$(quorate status -o json | jq -r .leader)
 stop_pod "${leader#quorate-}"
-prints " stop +$leader was stopped" quorate election list --limit 1
+prints " stop +$leader was stopped" quorate leader history --limit 1
 start_pod "${leader#quorate-}"
 await quorate status --check
 
@@ -177,7 +177,7 @@ for n in 0 1 2 3 4; do stop_pod $n; done
 for n in 0 1 2; do start_pod $n; done
 await quorate kv put archived yes
 await prints 'archive: recovery point' quorate status
-leader=$(quorate leader show -o json | jq -r .leader)
+leader=$(quorate status -o json | jq -r .leader)
 stop_pod "${leader#quorate-}"
 for n in 0 1 2; do [ "quorate-$n" = "$leader" ] || stop_pod $n; done
 restore=replicas=3,allowBootstrap=true,restore.name=first,restore.repository=/backups/repository

@@ -59,16 +59,16 @@ compose up --detach
 for node in n1 n2 n3; do await healthy $node; done
 client kv put greeting hello
 fails client kv get missing
-leader=$(client leader show -o json | jq -r .leader)
+leader=$(client status -o json | jq -r .leader)
 compose kill "$leader"
 client kv put greeting again
 prints '^again$' client kv get greeting
-client election list
+client leader history
 
 step "the health check fails on a node without a majority, and recovers"
 mapfile -t others < <(printf 'n%s\n' 1 2 3 | grep -v "$leader")
 compose stop "${others[0]}"
-await prints 'not serving' compose exec --no-TTY "${others[1]}" quorate health --cacert /etc/quorate/tls/ca.pem
+await prints 'not serving' compose exec --no-TTY "${others[1]}" quorate node health --cacert /etc/quorate/tls/ca.pem
 fails healthy "${others[1]}"
 compose start "$leader" "${others[0]}"
 for node in n1 n2 n3; do await healthy $node; done
@@ -88,6 +88,6 @@ client failover
 prints '^hello$' client kv get greeting
 compose start n1
 await healthy n1
-await client replication replicas --check
+await client replication status --check
 client status
 compose down --volumes --remove-orphans

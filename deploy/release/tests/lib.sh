@@ -19,7 +19,7 @@ step() { echo "--- $*"; }
 quorate() { "$tree/bin/quorate" --timeout 30s "$@"; }
 
 # Prints the names of the members, with the leader last.
-restart_order() { quorate node list -o json | jq -r '.nodes | sort_by(.role == "leader")[].id'; }
+restart_order() { quorate status -o json | jq -r '.nodes | sort_by(.role == "leader")[].id'; }
 
 # Runs a command until it succeeds, for up to three minutes.
 await() {

@@ -56,7 +56,7 @@ prints quorate on 1 bash -c 'source /usr/share/bash-completion/completions/quora
 
 step "the installed configuration runs a single node"
 on 1 systemctl start quorate
-await on 1 quorate health
+await on 1 quorate node health
 on 1 systemctl stop quorate
 on 1 rm -r /var/lib/quorate
 
@@ -104,7 +104,7 @@ for n in ${order//n/}; do
   before=$(property "$n" MainPID)
   cp -l newer.deb "h$n/srv/newer.deb"
   on "$n" dpkg --install /srv/newer.deb
-  await quorate health --endpoints "10.0.0.$n:7400"
+  await quorate node health --endpoints "10.0.0.$n:7400"
   [ "$(property "$n" MainPID)" != "$before" ]
   cmp "h$n/etc/quorate/node.yaml" "$project/deploy/three-nodes/n$n.yaml"
 done
@@ -135,5 +135,5 @@ on 1 chown -R quorate /var/lib/quorate
 on 1 install -m 644 /usr/share/doc/quorate/deploy/three-nodes/n1.yaml /etc/quorate/node.yaml
 on 1 install -m 640 -g quorate /srv/quorate-tls/{ca,n1,n1-key}.pem /etc/quorate/tls/
 on 1 systemctl enable --now quorate
-await quorate health --endpoints 10.0.0.1:7400
+await quorate node health --endpoints 10.0.0.1:7400
 prints '^hello$' quorate kv get greeting

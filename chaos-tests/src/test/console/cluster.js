@@ -157,7 +157,7 @@ export class Cluster {
 
   /** Starts a node that was killed, and waits until it responds. */
   async start(name) {
-    await this.cli("start", name);
+    await this.cli("up", name);
     this.#killed.delete(name);
   }
 

@@ -106,7 +106,7 @@ spec:
                 - sh
                 - -c
                 - >-
-                  exec quorate health --endpoints "$QUORATE_ADVERTISE_HOST:7400" --cacert /etc/quorate/tls/{{ include "quorate.caFile" . }}
+                  exec quorate node health --endpoints "$QUORATE_ADVERTISE_HOST:7400" --cacert /etc/quorate/tls/{{ include "quorate.caFile" . }}
                   --tls-cert "$QUORATE_TLS_CERT_PATH" --tls-key "$QUORATE_TLS_KEY_PATH"
             periodSeconds: 10
             timeoutSeconds: 10

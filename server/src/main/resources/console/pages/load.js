@@ -1,4 +1,4 @@
-// The Load page: which clients and data cause the load, as `quorate top`, `clients` and `watches`.
+// The Load page: which clients and data cause the load, as `quorate top` does.
 
 import { useEffect, useState } from "preact/hooks";
 import {

@@ -53,7 +53,7 @@ export function LoginDialog() {
     >
       ${required && html`<p>Log in again to continue where you left off.</p>`} ${fields}
       <p class="muted">
-        An administrator can create a token with <code>quorate token create USER</code>.
+        An administrator can create a token with <code>quorate auth token create USER</code>.
       </p>
     <//>
   `;
@@ -80,7 +80,7 @@ export function Login() {
         <//>
       <//>
       <p class="muted">An administrator can create a token with this command:</p>
-      <pre>quorate token create USER --ttl 8h</pre>
+      <pre>quorate auth token create USER --ttl 8h</pre>
     </main>
   `;
 }

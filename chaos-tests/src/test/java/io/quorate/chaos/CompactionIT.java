@@ -52,12 +52,12 @@ class CompactionIT {
               String endpoint = cluster.leader().address();
               for (String node : List.of("n1", "m1")) {
                 var disk =
-                    InProcessCli.run("--endpoints", endpoint, "compact", node, "-o", "json")
+                    InProcessCli.run("--endpoints", endpoint, "node", "compact", node, "-o", "json")
                         .expect(0)
                         .json();
                 assertTrue(disk.get("state_bytes").asLong() < 2 * VALUE_BYTES, disk::toString);
               }
-              InProcessCli.run("--endpoints", endpoint, "compact", "n9").expect(1);
+              InProcessCli.run("--endpoints", endpoint, "node", "compact", "n9").expect(1);
             });
   }
 

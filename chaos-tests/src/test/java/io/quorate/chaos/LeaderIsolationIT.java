@@ -37,13 +37,14 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests {@code quorate leader isolate} and its drill. */
+/** Tests {@code quorate leader elect} and its drill. */
 class LeaderIsolationIT {
   private static final Duration SHORT = Duration.ofMillis(200);
 
@@ -105,9 +106,10 @@ class LeaderIsolationIT {
       load.verify(cluster);
       var election = admin.elections(1).getFirst();
       assertEquals(term, election.term());
-      assertEquals("isolate", election.trigger());
+      assertEquals("elect", election.trigger());
       assertEquals(
-          old.name() + " was isolated from its peers for 5000 ms, requested by alice",
+          old.name()
+              + " was isolated from its peers for 5000 ms to cause an election, requested by alice",
           election.cause());
       assertTrue(election.timing().detected().orElseThrow().toMillis() >= 600, election::toString);
     }
@@ -124,10 +126,21 @@ class LeaderIsolationIT {
     old.direct().get("key", Consistency.LEASE, Cluster.TIMEOUT);
     var result =
         new CliRunner(directory)
-            .run("--endpoints", old.address(), "leader", "isolate", "--for", "1m", "--wait")
+            .run("--endpoints", old.address(), "leader", "elect", "--for", "1m")
             .expect(0);
     var leader = cluster.leader();
-    assertTrue(result.out().contains(leader.name() + " is the leader"), result::out);
+    var cost =
+        Pattern.compile(leader.name() + " won the election .* unavailable for (\\d+) ms")
+            .matcher(result.out());
+    assertTrue(cost.find(), result::toString);
+    // The isolated node's own history lacks the election.
+    var history = quorate(old, "leader history -o json").expect(0).json().at("/elections/0");
+    assertEquals("elect", history.get("trigger").asText(), history::toString);
+    assertEquals(cost.group(1), history.get("unavailable_ms").asText(), history::toString);
+    var status = quorate(old, "status").expect(0).out();
+    var notes = status.substring(status.lastIndexOf("\n\n")).strip();
+    assertTrue(notes.startsWith(old.name() + ": isolated by `quorate leader elect`"), status);
+    assertFalse(notes.contains("cannot reach"), status);
     cluster.client().kv().put("key", "new");
 
     assertEquals(NodeStatus.State.ISOLATED, old.status().state());
@@ -149,6 +162,15 @@ class LeaderIsolationIT {
     // The restart ends the isolation, so the next one need not wait for the rest of the minute.
     cluster.start(old.name());
     cluster.client().kv().withWriteConcern(WriteConcern.ALL).put("key", "all");
+    var other =
+        cluster.followers().stream().filter(node -> !node.equals(old)).findAny().orElseThrow();
+    var dryRun = "leader step-down --dry-run --to " + other.name();
+    assertTrue(quorate(leader, dryRun).expect(0).out().contains(" will replace " + leader.name()));
+    admin.drainNode(other.name());
+    assertTrue(quorate(leader, dryRun).expect(5).err().contains("quorate node undrain"));
+    admin.undrainNode(other.name());
+    assertTrue(
+        quorate(leader, "leader step-down --dry-run --to n9").expect(2).err().contains("n9"));
     var outdated = IsolateLeaderRequest.newBuilder().setTerm(1).build();
     for (var node : cluster.nodes()) {
       assertFails("the request is for the leader of", () -> stub(node).isolateLeader(outdated));
@@ -202,8 +224,12 @@ class LeaderIsolationIT {
                 "json")
             .expect(0)
             .json();
-    assertEquals("isolate", report.at("/elections/0/trigger").asText(), report::toString);
+    assertEquals("elect", report.at("/elections/0/trigger").asText(), report::toString);
     assertTrue(report.get("detected_ms").asLong() >= 600, report::toString);
+  }
+
+  private static CliRunner.Result quorate(ClusterNode node, String line) {
+    return InProcessCli.run((line + " --endpoints " + node.address()).split(" ", -1));
   }
 
   private static ClusterGrpc.ClusterBlockingStub stub(ClusterNode node) {

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests {@code quorate lock}, {@code quorate elect} and the example of the guide to locks. */
+/**
+ * Tests {@code quorate lock run}, {@code quorate lock campaign} and the example of the guide to
+ * locks.
+ */
 @Timeout(180)
 class LockCommandsIT {
   @RegisterExtension
@@ -41,21 +44,30 @@ class LockCommandsIT {
   void passesTheFencingTokenAndReturnsTheExitCode() throws IOException {
     var file = temp.resolve("token");
     var before = client.kv().put("before", "").revision();
-    run("lock", "exit", "--", "sh", "-c", "echo $QUORATE_FENCING_TOKEN >" + file + "; exit 7", "")
+    run(
+            "lock",
+            "run",
+            "exit",
+            "--",
+            "sh",
+            "-c",
+            "echo $QUORATE_FENCING_TOKEN >" + file + "; exit 7",
+            "")
         .expect(7);
     assertTrue(Long.parseLong(Files.readString(file).strip()) > before);
-    run("lock", "exit", "--no-wait", "--", temp.resolve("missing").toString()).expect(127);
-    run("lock", "exit", "--no-wait", "--ttl=30s", "--grace-period=10s", "--", "true").expect(0);
-    run("lock", "exit", "--grace-period=0s", "--", "true").expect(0);
-    run("lock", "exit", "--grace-period=6s", "--", "true").expect(2);
+    run("lock", "run", "exit", "--no-wait", "--", temp.resolve("missing").toString()).expect(127);
+    run("lock", "run", "exit", "--no-wait", "--ttl=30s", "--grace-period=10s", "--", "true")
+        .expect(0);
+    run("lock", "run", "exit", "--grace-period=0s", "--", "true").expect(0);
+    run("lock", "run", "exit", "--grace-period=6s", "--", "true").expect(2);
   }
 
   @Test
   void doesNotRunTheCommandWithoutTheLock() {
     var file = temp.resolve("ran");
     try (var _ = client.locks().acquire("busy")) {
-      run("lock", "busy", "--no-wait", "--", "touch", file.toString()).expect(5);
-      run("lock", "busy", "--wait", "50ms", "--", "touch", file.toString()).expect(5);
+      run("lock", "run", "busy", "--no-wait", "--", "touch", file.toString()).expect(5);
+      run("lock", "run", "busy", "--wait", "50ms", "--", "touch", file.toString()).expect(5);
     }
     assertFalse(Files.exists(file));
   }
@@ -65,7 +77,7 @@ class LockCommandsIT {
     var command = "trap '' TERM; sleep 600 & echo $! >" + temp.resolve("pid") + "; wait";
     var result =
         CompletableFuture.supplyAsync(
-            () -> run("lock", "lost", "--kill-after", "100ms", "--", "sh", "-c", command));
+            () -> run("lock", "run", "lost", "--kill-after", "100ms", "--", "sh", "-c", command));
     var child = awaitLine("pid", "\\d+");
     client.leases().revoke(client.locks().holder("lost").orElseThrow().leaseId());
     assertTrue(result.join().expect(4).err().contains("the command was stopped"));
@@ -76,7 +88,17 @@ class LockCommandsIT {
   void stopsTheCommandAndReleasesTheLockOnASignal() throws Exception {
     var command = "sleep 600 & echo $!; wait";
     var lock =
-        start("out", "lock", "signal", "--ttl=1h", "--kill-after=100ms", "--", "sh", "-c", command);
+        start(
+            "out",
+            "lock",
+            "run",
+            "signal",
+            "--ttl=1h",
+            "--kill-after=100ms",
+            "--",
+            "sh",
+            "-c",
+            command);
     var child = awaitLine("out", "\\d+");
     lock.destroy();
     assertEquals(143, lock.waitFor());
@@ -86,9 +108,9 @@ class LockCommandsIT {
 
   @Test
   void aCandidateLeadsUntilItIsStopped() throws Exception {
-    var listener = start("listener", "elect", "chair", "--listen");
+    var listener = start("listener", "lock", "campaign", "chair", "--listen");
     awaitLine("listener", "no leader");
-    var candidate = start("candidate", "elect", "chair", "host-1", "--ttl=1h");
+    var candidate = start("candidate", "lock", "campaign", "chair", "host-1", "--ttl=1h");
     assertEquals(awaitLine("candidate", "leader host-1, .*"), awaitLine("listener", "leader .*"));
     candidate.destroy();
     assertEquals(0, candidate.waitFor());

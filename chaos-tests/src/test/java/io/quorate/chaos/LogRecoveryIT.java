@@ -130,12 +130,7 @@ class LogRecoveryIT {
     Cluster.named("log-hole-async")
         .nodes(1)
         .primary("async")
-        .run(
-            cluster ->
-                damageAllAndRun(
-                    cluster,
-                    "replication promote --node n1 --dry-run",
-                    "replication promote --node n1"));
+        .run(cluster -> damageAllAndRun(cluster, "failover --to n1 --dry-run", "failover --to n1"));
   }
 
   /** Corrupts the node's Raft metadata file and then repairs it as the runbook describes. */
@@ -152,7 +147,7 @@ class LogRecoveryIT {
   }
 
   private static void damageAllAndRecover(Cluster cluster) throws IOException {
-    damageAllAndRun(cluster, "recover plan", "recover apply");
+    damageAllAndRun(cluster, "recover quorum --dry-run", "recover quorum");
   }
 
   private static CliRunner.Result quorate(Cluster cluster, String line) {

@@ -54,8 +54,8 @@ class LostMajorityIT {
               writeWithoutTheSurvivor(cluster, majority);
               survivor.start();
               plan();
-              quorate("recover", "apply").expect(5);
-              var recovery = json("recover", "apply", "--accept-loss");
+              quorate("recover", "quorum").expect(5);
+              var recovery = json("recover", "quorum", "--accept-loss");
               assertTrue(recovery.get("done").asBoolean());
               assertTrue(
                   recovery
@@ -65,13 +65,18 @@ class LostMajorityIT {
                   recovery::toString);
               assertEquals("never acknowledged", value("pending"));
               quorate("kv", "put", "taken", "newer").expect(0);
-              var verification = quorate("recover", "verify", "-o", "json").expect(3).json();
+              var verification = quorate("status", "--check", "-o", "json").expect(3).json();
               assertTrue(verification.get("writable").asBoolean(), verification::toString);
-              assertEquals(2, verification.get("missing").size(), verification::toString);
+              var missing =
+                  verification
+                      .get("nodes")
+                      .valueStream()
+                      .filter(node -> !node.get("reachable").asBoolean());
+              assertEquals(2, missing.count(), verification::toString);
 
               majority.forEach(ClusterNode::start);
               cluster.recreateClient().awaitAllServing();
-              assertTrue(awaitDone("recover", "verify").out().contains("All members are running"));
+              awaitDone("status", "--check").expect(0);
               list();
               show();
               replay();
@@ -107,11 +112,11 @@ class LostMajorityIT {
   }
 
   private void plan() {
-    var text = awaitDone("recover", "plan").out();
+    var text = awaitDone("recover", "quorum", "--dry-run").out();
     TestLog.line("%s", text);
     assertTrue(text.contains("may be lost") && text.contains("\n  pending\n"), text);
     assertTrue(text.contains("quorate rollback show"), text);
-    var plan = json("recover", "plan");
+    var plan = json("recover", "quorum", "--dry-run");
     assertFalse(plan.get("done").asBoolean());
     assertTrue(plan.get("uncommitted").findValuesAsText("key").contains("pending"), plan::toString);
   }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 class MirrorPromotionIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final String PROMOTE =
-      "mirror promote m1 --accept-loss -o json --tls-cert .quorate/tls/m1.pem"
+      "recover from-mirror m1 --accept-loss -o json --tls-cert .quorate/tls/m1.pem"
           + " --tls-key .quorate/tls/m1-key.pem";
 
   @TempDir private Path directory;
@@ -103,6 +103,6 @@ class MirrorPromotionIT {
     }
     process.kill();
     command.destroyForcibly().waitFor();
-    quorate("start m1").expect(0);
+    quorate("up m1").expect(0);
   }
 }

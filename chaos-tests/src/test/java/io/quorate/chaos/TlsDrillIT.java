@@ -60,10 +60,10 @@ class TlsDrillIT {
   @Test
   void usersSurviveAPromotionAndARestore() {
     quorate(UP + " --mode primary-replica").expect(0);
-    quorate("role create app").expect(0);
-    quorate("role grant app read --prefix app/").expect(0);
-    quorate("user create shop --role app").expect(0);
-    quorate("token create shop --file shop.token").expect(0);
+    quorate("auth role create app").expect(0);
+    quorate("auth role grant app read --prefix app/").expect(0);
+    quorate("auth user create shop --role app").expect(0);
+    quorate("auth token create shop --file shop.token").expect(0);
     quorate("kv put app/1 kept").expect(0);
     assertDrillPasses("primary-kill", "promoted to primary");
     quorate("backup create backups").expect(0);

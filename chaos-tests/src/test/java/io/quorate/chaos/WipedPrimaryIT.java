@@ -58,7 +58,7 @@ class WipedPrimaryIT {
     var allowed = "QUORATE_MEMBERSHIP_ALLOW_BOOTSTRAP=true";
     try (var _ = startAsSupervisor(allowed)) {
       awaitStatus("\"running\"");
-      quorate("start", "n2");
+      quorate("up", "n2");
       awaitStatus("\"halted\"");
     }
     quorate("kill", "n2");
@@ -69,8 +69,8 @@ class WipedPrimaryIT {
   }
 
   /**
-   * Starts n1 the way a process supervisor would. Unlike {@code quorate start}, a supervisor uses
-   * the configuration file unchanged.
+   * Starts n1 the way a process supervisor would. Unlike {@code quorate up}, a supervisor uses the
+   * configuration file unchanged.
    */
   private NodeProcess startAsSupervisor(String environment) {
     var line = environment + " ./quorate-server --config cluster/n1/quorate.yaml";

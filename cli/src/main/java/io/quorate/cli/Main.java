@@ -1,6 +1,9 @@
 package io.quorate.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static picocli.CommandLine.Model.UsageMessageSpec.SECTION_KEY_COMMAND_LIST;
+import static picocli.CommandLine.Model.UsageMessageSpec.SECTION_KEY_OPTION_LIST;
+import static picocli.CommandLine.Model.UsageMessageSpec.SECTION_KEY_OPTION_LIST_HEADING;
 
 import io.quorate.client.QuorateException;
 import io.quorate.harness.HarnessException;
@@ -18,6 +21,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 
 /**
@@ -88,6 +92,8 @@ public final class Main {
     var root = new QuorateCommand(terminal);
     var line = new CommandLine(root);
     SubcommandRegistry.addTo(line, args);
+    listCommandsFirst(line);
+    line.getHelpSectionMap().put(SECTION_KEY_COMMAND_LIST, SubcommandRegistry::commandList);
     return IntegerConverters.addTo(line)
         .setCaseInsensitiveEnumValuesAllowed(true)
         // Treat an argument such as @home as a value, not as the name of an argument file.
@@ -99,6 +105,17 @@ public final class Main {
         .setParameterExceptionHandler(new UsageErrorHandler(terminal))
         .setExecutionExceptionHandler(
             (e, command, parsed) -> reportFailure(e, terminal, root.output().json(), args));
+  }
+
+  /** Moves the options to the end of the help of every command that has subcommands. */
+  private static void listCommandsFirst(CommandLine command) {
+    if (command.getSubcommands().isEmpty()) return;
+    var usage = command.getCommandSpec().usageMessage();
+    var options = List.of(SECTION_KEY_OPTION_LIST_HEADING, SECTION_KEY_OPTION_LIST);
+    var others = usage.sectionKeys().stream().filter(key -> !options.contains(key));
+    usage.sectionKeys(Stream.concat(others, options.stream()).toList());
+    usage.abbreviateSynopsis(true).optionListHeading("%nGlobal options:%n");
+    command.getSubcommands().values().forEach(Main::listCommandsFirst);
   }
 
   private static int reportFailure(

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import picocli.AutoComplete;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -29,8 +30,8 @@ import picocli.CommandLine.ScopeType;
     name = "quorate",
     description = "A replicated key-value store that reports the cause and impact of failures.",
     subcommandsRepeatable = false,
-    synopsisSubcommandLabel = "COMMAND",
-    commandListHeading = "%nCommands:%n",
+    customSynopsis = "quorate COMMAND [OPTIONS]",
+    commandListHeading = "",
     versionProvider = VersionCommand.class,
     footer = {
       "",
@@ -122,6 +123,11 @@ public final class QuorateCommand extends CommandGroup {
   @SuppressWarnings("UnusedVariable")
   private boolean version;
 
+  @Option(
+      names = "--completion",
+      description = "Prints a completion script for bash and zsh: source <(quorate --completion)")
+  private boolean completion;
+
   QuorateCommand(Terminal terminal) {
     this(terminal, null, null, null);
   }
@@ -139,6 +145,12 @@ public final class QuorateCommand extends CommandGroup {
     this.format = format;
     this.endpoints = endpoints;
     this.timeout = timeout;
+  }
+
+  @Override
+  public void run() {
+    if (completion) output().text(AutoComplete.bash("quorate", Main.commandLine(terminal)));
+    else super.run();
   }
 
   public Terminal terminal() {

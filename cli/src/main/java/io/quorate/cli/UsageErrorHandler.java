@@ -13,11 +13,10 @@ import picocli.CommandLine.UnmatchedArgumentException;
 
 /** Reports a usage error on stderr, with a spelling suggestion and the command's synopsis. */
 record UsageErrorHandler(Terminal terminal) implements IParameterExceptionHandler {
-  /** The commands that users try when they want to cause an election. */
-  private static final Pattern ELECTION_GUESS =
+  /** The commands that users try when they want to change the leader. */
+  private static final Pattern LEADER_CHANGE_GUESS =
       Pattern.compile(
-          "quorate (election|leader)"
-              + " (trigger|start|force|run|call|fail|kill|partition|elect|isolate)");
+          "quorate (switchover|election|leader (transfer|move|trigger|force|fail|kill|isolate))");
 
   @Override
   public int handleParseException(ParameterException e, String[] args) {
@@ -71,10 +70,10 @@ record UsageErrorHandler(Terminal terminal) implements IParameterExceptionHandle
     }
     if (spec.subcommands().isEmpty()) return "unexpected argument '" + word + "'";
     var message = "'" + spec.qualifiedName() + "' has no subcommand '" + word + "'";
-    if (ELECTION_GUESS.matcher(spec.qualifiedName() + " " + word).matches()) {
+    if (LEADER_CHANGE_GUESS.matcher(spec.qualifiedName() + " " + word).matches()) {
       return message
-          + "; use 'quorate leader elect' to transfer leadership, or 'quorate leader isolate' to"
-          + " cause an unplanned election";
+          + "; use 'quorate leader step-down' for a planned handover, or 'quorate leader elect' to"
+          + " cause an election";
     }
     return message
         + suggestNested(spec, word)
@@ -83,7 +82,7 @@ record UsageErrorHandler(Terminal terminal) implements IParameterExceptionHandle
 
   /**
    * Returns a hint such as {@code ; did you mean 'quorate kv put'?} if the unrecognized word is the
-   * name of a nested subcommand, as when the user types {@code quorate put}.
+   * name of a nested subcommand, as when the user omits {@code kv}.
    */
   private static Optional<String> suggestNested(CommandSpec spec, String word) {
     return spec.subcommands().values().stream()

@@ -118,7 +118,7 @@ class EmptyArgumentTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"kv delete", "kv delete-range a", "kv delete --prefix", "node remove"})
+  @ValueSource(strings = {"kv delete", "kv delete a --end", "kv delete --prefix", "node remove"})
   void rejectsAMissingArgument(String line) {
     var result = cluster.run(line.split(" ", -1));
     assertEquals(ExitCode.USAGE, result.code(), result::toString);
@@ -159,8 +159,7 @@ class EmptyArgumentTest {
       assertTrue(rejected.err().contains("--yes"), rejected::toString);
       assertEquals(3, other.run("kv", "scan").out().lines().count());
       assertEquals(ExitCode.USAGE, other.run("kv", "delete", "a", "--all", "--yes").code());
-      assertEquals(
-          ExitCode.OK, other.run("kv", "delete-range", "b", "--to-last", "-o", "json").code());
+      assertEquals(ExitCode.OK, other.run("kv", "delete", "b", "--unbounded", "-o", "json").code());
       assertEquals("a\tv\n", other.run("kv", "scan").out());
       assertEquals(ExitCode.OK, other.run("kv", "delete", "--all", "--yes").code());
       assertEquals("", other.run("kv", "scan").out());

@@ -21,6 +21,8 @@ import io.quorate.proto.v1.ElectionList;
 import io.quorate.proto.v1.ElectionsRequest;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.IsolateLeaderReply;
+import io.quorate.proto.v1.IsolateLeaderRequest;
 import io.quorate.proto.v1.LeaderChange;
 import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.MirrorStatus;
@@ -255,16 +257,27 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
       reject(reply, ErrorCode.NOT_FOUND, "there is no voter " + request.getTarget());
       return;
     }
-    change(request.getTarget(), reply);
+    respond(reply, change(request.getTarget()));
   }
 
   @Override
   public synchronized void stepDown(StepDownRequest request, StreamObserver<LeaderChange> reply) {
-    change(leader.equals("n1") ? "n2" : "n1", reply);
+    respond(reply, change(leader.equals("n1") ? "n2" : "n1"));
   }
 
-  private synchronized void change(String next, StreamObserver<LeaderChange> reply) {
+  @Override
+  public synchronized void isolateLeader(
+      IsolateLeaderRequest request, StreamObserver<IsolateLeaderReply> reply) {
+    var isolation = IsolateLeaderReply.newBuilder().setNode(leader).setTerm(term);
+    var _ = change(leader.equals("n1") ? "n2" : "n1");
+    respond(reply, isolation.setDurationMs(5000).build());
+  }
+
+  private synchronized LeaderChange change(String next) {
     var previous = leader;
+    if (next.equals(previous)) {
+      return LeaderChange.newBuilder().setLeader(next).setPrevious(next).setTerm(term).build();
+    }
     leader = next;
     term++;
     elections.addFirst(
@@ -279,14 +292,12 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
             .setElectedMs(7)
             .setUnavailableMs(20)
             .build());
-    respond(
-        reply,
-        LeaderChange.newBuilder()
-            .setLeader(next)
-            .setPrevious(previous)
-            .setTerm(term)
-            .setDurationMs(42)
-            .build());
+    return LeaderChange.newBuilder()
+        .setLeader(next)
+        .setPrevious(previous)
+        .setTerm(term)
+        .setDurationMs(42)
+        .build();
   }
 
   @Override
@@ -335,13 +346,18 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
   public synchronized void promoteReplica(
       PromotionRequest request, StreamObserver<PromotionReply> reply) {
     recordPromotionDeadline();
-    var plan = leader.isEmpty() ? "Writes may be lost" : "No writes will be lost";
-    if (leader.isEmpty() && !request.getDryRun() && !request.getAcceptLoss()) {
+    var lossy = leader.isEmpty() || leader.equals(isolated);
+    var plan = lossy ? "Writes may be lost" : "No writes will be lost";
+    if (lossy && !request.getDryRun() && !request.getAcceptLoss()) {
       reject(reply, ErrorCode.REFUSED, plan + ". To accept the loss, repeat with --accept-loss");
       return;
     }
     var to = request.getNode().isEmpty() ? "n2" : request.getNode();
-    var promotion = PromotionReply.newBuilder().setTo(to).setDone(!request.getDryRun());
+    var promotion =
+        PromotionReply.newBuilder()
+            .setTo(to)
+            .setDone(!request.getDryRun())
+            .setDataLossPossible(lossy);
     respond(
         reply,
         promotion.setMessage(request.getDryRun() ? plan : to + " is now the primary").build());

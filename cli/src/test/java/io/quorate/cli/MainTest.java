@@ -45,13 +45,30 @@ class MainTest {
     assertTrue(result.out().contains("quorate " + args[0]), result::toString);
   }
 
+  /** A new command must replace another one, so that the CLI stays small enough to learn. */
   @Test
-  void unimplementedCommandsAreNotRegistered() {
-    var terminal = new Terminal(System.in, System.out, System.err, Map.of(), false);
-    var root = Main.commandLine(terminal);
-    for (var planned : new String[] {"feed"}) {
-      assertTrue(!root.getSubcommands().containsKey(planned), planned);
+  void theNumberOfCommandsIsLimited() {
+    var root = commands().findFirst().orElseThrow().getCommandSpec().root();
+    assertTrue(root.subcommands().size() <= 32, root.subcommands().keySet()::toString);
+    assertTrue(commands().count() <= 105, () -> commands().count() + " commands");
+    for (var command : all(root.commandLine()).map(CommandLine::getCommandSpec).toList()) {
+      assertEquals(List.of(), List.of(command.aliases()), command::qualifiedName);
+      assertFalse(command.usageMessage().hidden(), command::qualifiedName);
     }
+  }
+
+  @Test
+  void helpListsTheCommandsByTaskAndEndsWithTheGlobalOptions() {
+    var help = CliResult.of("--help").out();
+    var commands = help.substring(help.indexOf("Run nodes:\n  up "), help.indexOf("Exit codes:"));
+    var lines = commands.lines().filter(line -> line.startsWith(" ")).toList();
+    var root = commands().findFirst().orElseThrow().getCommandSpec().root();
+    assertEquals(root.subcommands().size(), lines.size(), help);
+    lines.forEach(line -> assertTrue(line.length() <= 100, line));
+    assertTrue(help.indexOf("--endpoints") > help.indexOf("Global options:"), help);
+    assertTrue(help.indexOf("Global options:") > help.indexOf("Example:"), help);
+    var group = CliResult.of("leader", "--help").out();
+    assertTrue(group.indexOf("--endpoints") > group.indexOf("  step-down"), group);
   }
 
   @Test
@@ -78,7 +95,7 @@ class MainTest {
 
   @Test
   void completionScriptListsSubcommands() {
-    var result = CliResult.of("generate-completion");
+    var result = CliResult.of("--completion");
     assertTrue(result.out().contains("step-down"), result::toString);
   }
 
@@ -107,9 +124,17 @@ class MainTest {
         "kv export --base64",
         "lease grant soon",
         "resolve 12",
-        "history",
-        "history check",
-        "history check no-such-file.jsonl",
+        "kv delete a --end b --unbounded",
+        "kv delete a --end b --previous",
+        "kv delete --all --end b",
+        "up n1 --nodes 5",
+        "top --client app",
+        "top clients --sort time",
+        "drill run",
+        "drill run step-down --list",
+        "drill",
+        "drill check",
+        "drill check no-such-file.jsonl",
         "config explain",
         "config explain --config no-such-file.yaml",
         "config explain --set node.nam=n1",
@@ -141,7 +166,10 @@ class MainTest {
   @Test
   void suggestsTheClosestNameForATypo() {
     assertTrue(CliResult.of("statis").err().contains("did you mean 'status'?"));
-    assertTrue(CliResult.of("election", "trigger").err().contains("'quorate leader isolate'"));
+    assertTrue(CliResult.of("election", "trigger").err().contains("'quorate leader elect'"));
+    assertTrue(CliResult.of("switchover").err().contains("'quorate leader step-down'"));
+    assertTrue(CliResult.of("user", "list").err().contains("did you mean 'quorate auth user'?"));
+    assertTrue(CliResult.of("kv", "del", "k").err().contains("did you mean 'delete'?"));
     assertTrue(CliResult.of("put", "k", "v").err().contains("did you mean 'quorate kv put'?"));
     var far =
         // "most" is not close to any write concern, so the error must not suggest "local".
@@ -184,28 +212,24 @@ class MainTest {
             "kv scan k",
             "kv export",
             "usage",
-            "compact n1",
-            "locks",
+            "node compact n1",
+            "lock list",
             "lease list",
             "collection list",
             "doc get c a",
             "resolve 1-1",
             "status",
-            "leader show",
             "leader step-down",
-            "leader isolate",
-            "leader transfer n2",
-            "election list",
+            "leader elect",
+            "leader step-down --to n2",
+            "leader history",
             "failover",
-            "switchover",
-            "node list",
             "node remove n2",
             "node ok-to-stop n2",
             "replication status",
-            "replication promote",
-            "replication resync n2",
+            "node resync n2",
             "scrub",
-            "recover verify");
+            "recover quorum");
     // The connection must be refused before the timeout expires, so load the classes first and use
     // a long timeout. Each command waits for that long, so they run concurrently.
     CliResult.of("status", "--endpoints=127.0.0.1:1", "--timeout=50ms");

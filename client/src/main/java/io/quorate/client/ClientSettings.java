@@ -10,7 +10,7 @@ import java.util.List;
  * @param endpoints the seed endpoints, each as {@code host:port}
  * @param discover whether the client discovers and uses members other than the endpoints
  * @param timeout the time limit for each call, including retries
- * @param clientName the name shown by {@code quorate top} and {@code quorate clients}
+ * @param clientName the name shown by {@code quorate top} and {@code quorate top clients}
  * @param consistency the default consistency level of reads
  * @param readPreference the default read preference
  * @param writeConcern the default write concern

@@ -3,8 +3,8 @@ package io.quorate.client;
 import java.nio.file.Path;
 
 /**
- * Specifies how a client records its operations for {@code quorate history check}. Pass it to
- * {@link QuorateClientBuilder#recordHistory(HistoryRecording)}. Immutable.
+ * Specifies how a client records its operations for {@code quorate drill check}. Pass it to {@link
+ * QuorateClientBuilder#recordHistory(HistoryRecording)}. Immutable.
  *
  * @param file the history file, which must not exist; it is created when the client is built
  * @param sampleRatio the fraction of keys to record, 0 to 1. A key is recorded either completely or

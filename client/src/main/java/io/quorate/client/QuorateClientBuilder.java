@@ -179,7 +179,7 @@ public final class QuorateClientBuilder {
    * Authenticates with a bearer token, which takes precedence over a client certificate. Requires
    * {@link #tls}, and replaces any {@link #tokenFile}. The token never appears in logs or errors.
    *
-   * @param text a token from {@link Auth#createToken} or {@code quorate token create}
+   * @param text a token from {@link Auth#createToken} or {@code quorate auth token create}
    * @throws IllegalArgumentException if the text is not a token
    */
   public QuorateClientBuilder token(String text) {
@@ -188,7 +188,7 @@ public final class QuorateClientBuilder {
             .orElseThrow(
                 () ->
                     new IllegalArgumentException(
-                        "token must have the form qt_ID_SECRET; create one with `quorate token"
+                        "token must have the form qt_ID_SECRET; create one with `quorate auth token"
                             + " create`"));
     tokenFile = null;
     return this;
@@ -226,8 +226,8 @@ public final class QuorateClientBuilder {
   }
 
   /**
-   * Sets the name that identifies this client in {@code quorate top} and {@code quorate clients}.
-   * The default is {@code java-PID}, with the ID of this process.
+   * Sets the name that identifies this client in {@code quorate top} and {@code quorate top
+   * clients}. The default is {@code java-PID}, with the ID of this process.
    *
    * @param name at most 256 bytes in UTF-8
    * @throws IllegalArgumentException if the name is too long
@@ -360,7 +360,7 @@ public final class QuorateClientBuilder {
   }
 
   /**
-   * Records the client's operations on keys and their results, for {@code quorate history check}.
+   * Records the client's operations on keys and their results, for {@code quorate drill check}.
    *
    * <p>The file has one JSON object per line. It covers blocking and asynchronous puts, gets,
    * multi-gets, deletes, range deletes and transactions, key by key. Scans, range reads, reads at a

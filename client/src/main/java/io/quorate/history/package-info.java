@@ -1,6 +1,6 @@
 /**
  * Records histories: the operations that an application sent to a store, their results and their
- * timing. {@code quorate history check} reads and checks these histories.
+ * timing. {@code quorate drill check} reads and checks these histories.
  *
  * <p><b>File format.</b> As in Jepsen, each line is one JSON object: {@code
  * {"process":0,"type":"invoke","f":"write","key":"a","value":"1","time":12}}. A process runs one

@@ -51,7 +51,9 @@ public final class BearerToken {
         .orElseThrow(
             () ->
                 new TlsConfigException(
-                    file + " does not contain a token; create one with `quorate token create`"));
+                    file
+                        + " does not contain a token; create one with `quorate auth token"
+                        + " create`"));
   }
 
   /** Returns the public part of the token, 16 hexadecimal digits. */

@@ -157,7 +157,7 @@ final class AuthPolicyEditor {
             describe("role", role.getName())
                 + " does not have the grant "
                 + describe(grant)
-                + "; revoke each grant exactly as `quorate role list` shows it");
+                + "; revoke each grant exactly as `quorate auth role list` shows it");
       }
     }
     roles.put(role.getName(), role.toBuilder().clearGrants().addAllGrants(grants).build());

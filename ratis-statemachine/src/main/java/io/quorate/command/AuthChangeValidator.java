@@ -161,7 +161,7 @@ final class AuthChangeValidator {
   private static String tokenId(String id) {
     require(
         TOKEN_ID.matcher(id).matches(),
-        "invalid token ID; use the 16 hexadecimal digits that `quorate token list` shows");
+        "invalid token ID; use the 16 hexadecimal digits that `quorate auth token list` shows");
     return id;
   }
 

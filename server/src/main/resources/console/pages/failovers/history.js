@@ -34,7 +34,7 @@ const BY_TRIGGER = {
   restart: (_, to) => `${to} took over after a restart`,
   transfer: (from) => `${from} transferred leadership`,
   step_down: (from) => `${from} stepped down`,
-  isolate: (from) => `${from} was isolated on request`,
+  elect: (from) => `${from} was isolated to cause an election`,
   drain: (from) => `${from} was drained`,
   stop: (from) => `${from} was shut down`,
   remove: (from) => `${from} was being removed`,
@@ -67,7 +67,7 @@ export function useElections(status) {
 /** Returns the element of `CATEGORIES` that describes a change. */
 export function categoryOf({ trigger, kind }) {
   if (["bootstrap", "restart"].includes(trigger)) return CATEGORIES.startup;
-  if (["promotion", "restore", "isolate"].includes(trigger)) return CATEGORIES.manual;
+  if (["promotion", "restore", "elect"].includes(trigger)) return CATEGORIES.manual;
   const requested = kind === "requested" && !["data_mismatch", "disk_full"].includes(trigger);
   return requested ? CATEGORIES.planned : CATEGORIES.unplanned;
 }

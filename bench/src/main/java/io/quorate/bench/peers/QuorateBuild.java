@@ -118,10 +118,14 @@ final class QuorateBuild implements BenchmarkedStore {
   private Path createUser(Path path) throws IOException, InterruptedException {
     var admin = cli.withOptions(List.of("--data=" + path));
     var token = path.resolve("bench.token");
-    admin.run("role", "create", "bench");
-    admin.run("role", "grant", "bench", "read,write", "--prefix", "bench/");
-    admin.run("user", "create", "bench", "--role", "bench");
-    admin.run("token", "create", "bench", "--file", token.toString());
+    // In the builds of earlier commits, these are top-level commands.
+    var group = admin.run("auth", "--help").contains("Manages roles") ? "auth " : "";
+    admin.run((group + "role create bench").split(" ", -1));
+    admin.run((group + "role grant bench read,write --prefix bench/").split(" ", -1));
+    admin.run((group + "user create bench --role bench").split(" ", -1));
+    admin
+        .withOptions(List.of("--data=" + path, "--file=" + token))
+        .run((group + "token create bench").split(" ", -1));
     return token;
   }
 

@@ -33,13 +33,13 @@ class RefusedCommandsIT {
     cluster.stop("n2");
 
     runPrintedCommand("backup create " + cluster.directory().resolve("backups"));
-    expect(ExitCode.OK, "recover plan");
-    runPrintedCommand("recover apply --accept-loss");
+    expect(ExitCode.OK, "recover quorum --dry-run");
+    runPrintedCommand("recover quorum --accept-loss");
     await().until(() -> run("kv put k w"), result -> result.code() == ExitCode.OK);
 
     cluster.stop("n1");
-    expect(ExitCode.OK, "mirror promote m1 --dry-run");
-    runPrintedCommand("mirror promote m1 --accept-loss");
+    expect(ExitCode.OK, "recover from-mirror m1 --dry-run");
+    runPrintedCommand("recover from-mirror m1 --accept-loss");
     expect(ExitCode.OK, "kv get k" + onMirror);
     expect(
         ExitCode.FAILED, "kv get k --cacert " + cluster.security().certificates().ca() + onMirror);

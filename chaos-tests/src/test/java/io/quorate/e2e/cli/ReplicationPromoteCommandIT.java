@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Tests {@code replication promote} against real in-process nodes: the primary n1, the replica n2,
- * and the replica n3, whose disk is full.
+ * Tests {@code leader step-down} against real in-process nodes: the primary n1, the replica n2, and
+ * the replica n3, whose disk is full.
  */
 @Timeout(120)
 class ReplicationPromoteCommandIT {
@@ -78,8 +78,10 @@ class ReplicationPromoteCommandIT {
         PromotionStepRequest.newBuilder().setClusterId(inspect(outsider).getGroup().getGroupId());
     seal.getSealBuilder().getBallotBuilder().setEpoch(2).setId(seal.getClusterId());
     assertEquals(ErrorCode.WRONG_CLUSTER, send(n1, seal).getError().getCode());
-    var recover = InProcessCli.run("recover", "apply", "--accept-loss", "--endpoints", n1);
+    var recover = InProcessCli.run("recover", "quorum", "--accept-loss", "--endpoints", n1);
     assertExit(ExitCode.REFUSED, "quorate failover", recover);
+    var failover = InProcessCli.run("failover", "--accept-loss", "--endpoints", n2);
+    assertExit(ExitCode.REFUSED, "quorate leader step-down", failover);
     assertUnchanged(1, members);
 
     var gate = blockAppends(n2, client, 110);
@@ -123,7 +125,7 @@ class ReplicationPromoteCommandIT {
   }
 
   private static Result promote(String endpoint, String node, String... options) {
-    var line = new ArrayList<>(List.of("replication", "promote", "--node", node));
+    var line = new ArrayList<>(List.of("leader", "step-down", "--to", node));
     line.addAll(List.of("--endpoints", endpoint));
     line.addAll(options.length > 0 ? List.of(options) : List.of("--timeout", "60s"));
     return InProcessCli.run(line.toArray(String[]::new));

@@ -64,12 +64,12 @@ class SecuredNodeCommandsIT {
   @Test
   void aTokenAllowsWhatItsRoleGrantsUntilItIsRevoked() throws IOException {
     var file = directory.resolve("orders.token");
-    local(ExitCode.OK, "role create app");
-    local(ExitCode.OK, "role grant app read,write --prefix app/ --collection docs*");
-    local(ExitCode.OK, "user create orders --role app");
-    var id = json("token create orders --ttl 30d --file " + file).get("id").asText();
+    local(ExitCode.OK, "auth role create app");
+    local(ExitCode.OK, "auth role grant app read,write --prefix app/ --collection docs*");
+    local(ExitCode.OK, "auth user create orders --role app");
+    var id = json("auth token create orders --ttl 30d --file " + file).get("id").asText();
     assertEquals(PosixFilePermissions.fromString("rw-------"), Files.getPosixFilePermissions(file));
-    local(ExitCode.REFUSED, "token create orders --file " + file);
+    local(ExitCode.REFUSED, "auth token create orders --file " + file);
 
     var asOrders = " --token-file " + file;
     var caller = json("auth whoami" + asOrders);
@@ -78,33 +78,36 @@ class SecuredNodeCommandsIT {
     local(ExitCode.OK, "kv put app/a 1" + asOrders);
     var denied = local(ExitCode.FAILED, "kv put other 1 -o json" + asOrders);
     assertEquals("PERMISSION_DENIED", errorCode(denied));
-    local(ExitCode.OK, "role revoke app write --prefix app/");
+    local(ExitCode.OK, "auth role revoke app write --prefix app/");
     local(ExitCode.FAILED, "kv put app/a 2" + asOrders);
     local(ExitCode.OK, "kv get app/a" + asOrders);
-    assertTrue(local(ExitCode.OK, "role list").out().contains("prefix \"app/\""));
+    assertTrue(local(ExitCode.OK, "auth role list").out().contains("prefix \"app/\""));
 
-    assertEquals(id, json("token list --user orders").at("/tokens/0/id").asText());
+    assertEquals(id, json("auth token list --user orders").at("/tokens/0/id").asText());
     var secret = Files.readString(file).strip();
-    assertFalse(local(ExitCode.OK, "token revoke " + secret).out().contains(secret));
+    assertFalse(local(ExitCode.OK, "auth token revoke " + secret).out().contains(secret));
     var revoked = local(ExitCode.FAILED, "kv get app/a -o json" + asOrders);
     assertEquals("UNAUTHENTICATED", errorCode(revoked));
   }
 
   @Test
   void printsOnlyTheTokenOnStdoutAndKeepsUnspecifiedLimits() {
-    local(ExitCode.OK, "user create batch");
-    var token = local(ExitCode.OK, "token create batch --ttl never").out().strip();
+    local(ExitCode.OK, "auth user create batch");
+    var token = local(ExitCode.OK, "auth token create batch --ttl never").out().strip();
     assertTrue(BearerToken.parse(token).isPresent());
     assertFalse(
-        json("token list --user batch").requiredAt("/tokens/0").toString().contains("expires"));
-    local(ExitCode.OK, "user limit batch --max-streams 7");
-    assertTrue(json("user limit batch --requests-per-second 9").has("index"));
-    var users = json("user list").get("users").toString();
+        json("auth token list --user batch")
+            .requiredAt("/tokens/0")
+            .toString()
+            .contains("expires"));
+    local(ExitCode.OK, "auth user limit batch --max-streams 7");
+    assertTrue(json("auth user limit batch --requests-per-second 9").has("index"));
+    var users = json("auth user list").get("users").toString();
     assertTrue(users.contains("\"requests_per_second\":9,\"max_streams\":7"), users);
-    local(ExitCode.OK, "user delete batch");
+    local(ExitCode.OK, "auth user delete batch");
 
     var file = directory.resolve("batch.token");
-    local(ExitCode.FAILED, "token create batch --file " + file);
+    local(ExitCode.FAILED, "auth token create batch --file " + file);
     assertTrue(Files.notExists(file));
   }
 
@@ -156,36 +159,36 @@ class SecuredNodeCommandsIT {
 
   @Test
   void anAdministratorCanOnlyBeRemovedByAnotherOne() {
-    local(ExitCode.OK, "user create deputy --role admin");
-    for (var line : new String[] {"user delete admin", "user revoke admin admin"}) {
+    local(ExitCode.OK, "auth user create deputy --role admin");
+    for (var line : new String[] {"auth user delete admin", "auth user revoke admin admin"}) {
       assertTrue(local(ExitCode.REFUSED, line).err().contains("your own admin permission"));
     }
-    local(ExitCode.OK, "user delete deputy");
+    local(ExitCode.OK, "auth user delete deputy");
   }
 
   @Test
   void deletionsExplainTheirConsequences() {
-    local(ExitCode.OK, "role create temporary");
-    var created = local(ExitCode.OK, "user create intern --role temporary");
+    local(ExitCode.OK, "auth role create temporary");
+    var created = local(ExitCode.OK, "auth user create intern --role temporary");
     assertTrue(created.out().contains("deleted user"), created::toString);
-    assertTrue(local(ExitCode.OK, "role delete temporary").out().contains("users: intern."));
-    assertTrue(local(ExitCode.OK, "user delete intern").out().contains("would work again"));
+    assertTrue(local(ExitCode.OK, "auth role delete temporary").out().contains("users: intern."));
+    assertTrue(local(ExitCode.OK, "auth user delete intern").out().contains("would work again"));
   }
 
   @Test
   void aPrefixIsNotAPattern() {
-    local(ExitCode.OK, "role create stars");
-    var rejected = local(ExitCode.USAGE, "role grant stars read --prefix a/*");
+    local(ExitCode.OK, "auth role create stars");
+    var rejected = local(ExitCode.USAGE, "auth role grant stars read --prefix a/*");
     assertTrue(rejected.err().contains("use --prefix 'a/'"), rejected::toString);
-    local(ExitCode.OK, "role grant stars read --key-hex --prefix 612f2a");
-    local(ExitCode.OK, "role revoke stars read --prefix a/*");
+    local(ExitCode.OK, "auth role grant stars read --key-hex --prefix 612f2a");
+    local(ExitCode.OK, "auth role revoke stars read --prefix a/*");
   }
 
   @Test
   void aDeniedBackupNamesTheAdminPermission() {
     var file = directory.resolve("guest.token");
-    local(ExitCode.OK, "user create guest");
-    local(ExitCode.OK, "token create guest --ttl 1h --file " + file);
+    local(ExitCode.OK, "auth user create guest");
+    local(ExitCode.OK, "auth token create guest --ttl 1h --file " + file);
     var backup = "backup create %s --token-file %s".formatted(directory.resolve("backups"), file);
     var denied = local(ExitCode.FAILED, backup);
     assertTrue(denied.err().contains("guest does not have the admin permission"), denied::toString);
@@ -193,17 +196,17 @@ class SecuredNodeCommandsIT {
 
   @Test
   void aRestoreInPlaceReturnsToThePolicyOfItsPointInTime() {
-    local(ExitCode.OK, "user create before");
+    local(ExitCode.OK, "auth user create before");
     var index = cluster.node(1).server().status().getAppliedIndex();
-    local(ExitCode.OK, "user delete before");
-    local(ExitCode.OK, "user create after");
+    local(ExitCode.OK, "auth user delete before");
+    local(ExitCode.OK, "auth user create after");
     var restore =
         "backup restore %s --in-place --index %d --accept-loss"
             .formatted(directory.resolve("archive"), index);
     await().until(() -> LocalCommands.run(cluster, restore), it -> it.code() == ExitCode.OK);
 
-    local(ExitCode.OK, "token create before");
-    local(ExitCode.FAILED, "token create after");
+    local(ExitCode.OK, "auth token create before");
+    local(ExitCode.FAILED, "auth token create after");
     assertEquals("true", json("auth status").get("enabled").asText());
   }
 
@@ -215,9 +218,9 @@ class SecuredNodeCommandsIT {
     }
     local(ExitCode.USAGE, "kv get a --tls-cert " + tls.certificate("admin"));
     local(ExitCode.USAGE, "kv get a --cacert " + directory.resolve("missing.pem"));
-    local(ExitCode.USAGE, "role grant app read");
-    local(ExitCode.USAGE, "role grant app write --cluster");
-    local(ExitCode.USAGE, "token create admin --ttl soon");
+    local(ExitCode.USAGE, "auth role grant app read");
+    local(ExitCode.USAGE, "auth role grant app write --cluster");
+    local(ExitCode.USAGE, "auth token create admin --ttl soon");
     InProcessCli.run("server", "--tls", "--timeout", "20s").expect(ExitCode.USAGE);
   }
 }

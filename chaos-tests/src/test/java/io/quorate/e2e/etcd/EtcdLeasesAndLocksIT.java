@@ -98,7 +98,7 @@ class EtcdLeasesAndLocksIT {
             .setRangeEnd(copyFromUtf8("large0"))
             .build();
     String refusal = failure(() -> etcd.kv().deleteRange(delete));
-    assertTrue(refusal.contains("`quorate kv delete-range`"), refusal);
+    assertTrue(refusal.contains("`quorate kv delete --end END`"), refusal);
     assertEquals(4000, etcd.list("large/").size());
 
     etcd.revoke(lease);

@@ -69,7 +69,7 @@ class EtcdSettingIT {
                   Cluster.TIMEOUT,
                   () -> cluster.readyLeader().isEmpty(),
                   cluster::describe);
-              quorate(survivor, "recover", "apply", "--accept-loss").expect(0);
+              quorate(survivor, "recover", "quorum", "--accept-loss").expect(0);
               put(survivor, "new");
               awaitValue("old", survivor, old);
             });
@@ -94,7 +94,7 @@ class EtcdSettingIT {
                   Cluster.TIMEOUT,
                   () -> quorate(node, "status").out().contains("temporary primary"),
                   cluster::describe);
-              quorate(node, "recover", "apply").expect(0);
+              quorate(node, "recover", "quorum").expect(0);
               Await.until(
                   "the cluster is in consensus mode",
                   Cluster.TIMEOUT,

@@ -243,7 +243,7 @@ class EtcdTransportIT {
     assertReply(
         400, "{'error':'etcdserver: key is not provided','code':3,", post("/v3/kv/put", ""));
     assertReply(400, "{'error':{'grpc_code':3,'http_code':400,", post("/v3/watch", "{"));
-    assertReply(501, "quorate role grant", post("/v3/auth/role/grant", "{}"));
+    assertReply(501, "quorate auth role grant", post("/v3/auth/role/grant", "{}"));
     for (String body :
         List.of("[]", "null", "{'key':'!'}", "{'key':1234}", "{'lease':1e99}", "{}{}")) {
       assertReply(400, "quorate: ", post("/v3/kv/put", body));

@@ -187,6 +187,6 @@ class RangesAndRevisionsIT {
         List.of(
             "fail write h/1", "fail write h/2", "fail write h/1", "ok write h/2", "ok read h/2"),
         completions);
-    InProcessCli.run("history", "check", file.toString()).expect(0);
+    InProcessCli.run("drill", "check", file.toString()).expect(0);
   }
 }

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Timeout(120)
 class ConfigurationMismatchIT {
-  private static final String ADVICE = "quorate replication resync n2";
+  private static final String ADVICE = "quorate node resync n2";
 
   @RegisterExtension final Clusters clusters = new Clusters();
 

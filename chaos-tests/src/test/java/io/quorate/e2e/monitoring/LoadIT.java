@@ -103,14 +103,15 @@ class LoadIT {
         watches.add(clients.get(13).kv().watch("jobs/" + (i % 2)).open());
       }
       assertPrints(
-          "watches",
+          "top watches",
           "^CLIENT .*\napp 13@\\S+ \\S+ +41 (?s).*TARGET\napp 13@\\S+ \\S+ +20 .* key jobs/");
-      assertPrints("clients", "^CLIENT .*\napp 13@\\S+ \\S+ +\\S+ +[1-9] +41 (.*\napp \\d+@){19}");
+      assertPrints(
+          "top clients", "^CLIENT .*\napp 13@\\S+ \\S+ +\\S+ +[1-9] +41 (.*\napp \\d+@){19}");
     } finally {
       watches.forEach(Watch::close);
       clients.forEach(QuorateClient::close);
     }
-    await().untilAsserted(() -> assertPrints("watches", "No open watches"));
+    await().untilAsserted(() -> assertPrints("top watches", "No open watches"));
   }
 
   @Test
@@ -161,7 +162,7 @@ class LoadIT {
     assertPrints("top --mirror " + mirror.address(), "(?s) on m1: .*\nreader@");
     await().until(() -> run("top").expect(0).err().contains("(see --mirror): m1"));
     assertTrue(run("top --sort cost").err().contains("sort must be requests, bytes or time"));
-    run("watches --limit 0").expect(2);
+    run("top watches --limit 0").expect(2);
   }
 
   @Test

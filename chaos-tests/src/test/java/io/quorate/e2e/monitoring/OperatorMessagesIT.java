@@ -117,7 +117,7 @@ class OperatorMessagesIT {
         .until(
             () ->
                 assertThrows(UnsafeOperationException.class, primary.admin()::stepDown).toString(),
-            message -> message.contains("quorate switchover"));
+            message -> message.contains("quorate leader step-down"));
     primary.kv().withWriteConcern(WriteConcern.parse("all:applied")).put("k", "v");
     cluster.stop("n1");
     cluster.checkSafetyOnly();

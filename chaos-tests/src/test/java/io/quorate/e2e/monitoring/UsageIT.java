@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Tests {@code quorate usage}, {@code quorate locks} and {@code quorate lease show}. */
+/** Tests {@code quorate usage}, {@code quorate lock list} and {@code quorate lease show}. */
 @Timeout(120)
 class UsageIT {
   @RegisterExtension
@@ -109,25 +109,24 @@ class UsageIT {
         run("kv put jobs/a/.waiters/%d host --lease %d".formatted(lease, lease)).expect(0);
       }
       client.kv().put("jobs/without-lease/.lock", "");
-      JsonNode locks = json("locks jobs/").get("items");
+      JsonNode locks = json("lock list jobs/").get("items");
       assertEquals(List.of("jobs/a"), locks.findValuesAsText("name"));
       assertEquals(lock.fencingToken(), locks.at("/0/fencing_token").asLong());
       assertEquals(
           List.of(Long.toUnsignedString(lock.leaseId()), "9", "8"),
           locks.findValuesAsText("lease"));
-      String table = run("locks").expect(0).out();
+      String table = run("lock list").expect(0).out();
       assertTrue(table.matches("(?s).*jobs/a +waiter 2 +8 .*other +holder.*"), table);
       String page = http("/v1/locks?limit=1").get("next_page").asText();
       assertEquals(List.of("other"), http("/v1/locks?page=" + page).findValuesAsText("name"));
     }
-    assertTrue(json("locks").at("/items/0/holder").isMissingNode());
+    assertTrue(json("lock list").at("/items/0/holder").isMissingNode());
   }
 
   @Test
   void lockListDoesNotAcquireALock() {
-    assertTrue(run("lock list true").expect(2).err().contains("quorate locks"));
-    run("lock list").expect(2);
-    run("lock list -- true").expect(0);
+    run("lock list").expect(0);
+    run("lock run list -- true").expect(0);
   }
 
   @Test

@@ -112,7 +112,7 @@ class ReplicationModeIT {
                     client.admin().status().health().warnings(),
                     "quorate replication mode sync --sync-quorum 2",
                     "quorate replication auto-failover on",
-                    "quorate switchover n1",
+                    "quorate leader step-down --to n1",
                     "session.ttl"));
   }
 

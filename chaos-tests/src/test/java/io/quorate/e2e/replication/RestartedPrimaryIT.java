@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(120)
 class RestartedPrimaryIT {
-  private static final String OVERRIDE = "quorate replication promote --node n1 --accept-loss";
+  private static final String OVERRIDE = "quorate failover --to n1 --accept-loss";
 
   @RegisterExtension final Clusters clusters = new Clusters();
   @TempDir private Path root;

@@ -97,7 +97,7 @@ class RevocationIT {
       for (var result : results) {
         assertRefused(result.get(), stale, "");
       }
-      assertRefused(results.getFirst().get(), stale, "recover apply --accept-loss");
+      assertRefused(results.getFirst().get(), stale, "recover quorum --accept-loss");
       assertRefused(results.getLast().get(), stale, "replication mode async");
     }
     for (String allowed :
@@ -137,7 +137,7 @@ class RevocationIT {
     Map<String, String> commands =
         Map.of(
             "POST /replication/promote {'node':'n1','accept_loss':true}",
-            "replication promote --node n1 --accept-loss",
+            "failover --to n1 --accept-loss",
             "PUT /v1/replication/mode {'mode':'sync','sync_quorum':2,'accept_loss':true}",
             "replication mode sync --sync-quorum 2 --accept-loss",
             "POST /replication/mode {'mode':'async','accept_loss':true}",

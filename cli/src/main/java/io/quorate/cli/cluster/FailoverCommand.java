@@ -4,22 +4,26 @@ import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.DataLoss;
+import io.quorate.client.NodeStatus;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.UnavailableException;
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(
     name = "failover",
     description = {
-      "Replaces the primary, even if it is unreachable, by promoting a replica.",
-      "In consensus mode or with automatic failover, the cluster replaces a failed leader"
-          + " automatically, so this command only transfers leadership, as switchover does."
-          + " --timeout defaults to 10s for a transfer, and 60s for a promotion."
+      "Replaces a failed primary by promoting a replica.",
+      "The old primary becomes a replica when it returns. Exits with 5 if it still accepts writes,"
+          + " or if the cluster has an elected leader; use `quorate leader step-down` then."
+          + " --timeout defaults to 60s."
     },
     footer = {
       "",
       "Examples:",
       "  quorate failover --dry-run",
-      "  quorate failover n2 --accept-loss"
+      "  quorate failover --to n2 --accept-loss"
     })
 public final class FailoverCommand extends LeaderChangeCommand {
   @Option(
@@ -28,19 +32,41 @@ public final class FailoverCommand extends LeaderChangeCommand {
   private boolean acceptLoss;
 
   @Override
-  void checkWithoutLeader(ClusterStatus status) {
-    if (electsLeader(status)) {
+  protected int run(QuorateClient client) {
+    List<NodeStatus> nodes;
+    try {
+      var status = client.admin().statusFromAllEndpoints();
+      requireFailedPrimary(client, status);
+      nodes = status.nodes();
+    } catch (UnavailableException e) {
+      // A node whose Raft group is closed has no status, but can take part in a promotion.
+      nodes = List.of();
+    }
+    promote(client, nodes, acceptLoss ? DataLoss.ACCEPT : DataLoss.REJECT);
+    return ExitCode.OK;
+  }
+
+  private void requireFailedPrimary(QuorateClient client, ClusterStatus status) {
+    var leader = status.leader().orElse("");
+    if (electsLeader(status) && leader.isEmpty()) {
       throw CommandFailure.of(
           ExitCode.UNHEALTHY,
           "UNAVAILABLE",
           "the cluster has no leader, and will elect one automatically once a majority of the"
               + " voters is reachable; if the majority is lost permanently, run `quorate recover"
-              + " plan`");
+              + " quorum --dry-run`");
     }
-  }
-
-  @Override
-  DataLoss dataLoss() {
-    return acceptLoss ? DataLoss.ACCEPT : DataLoss.REJECT;
+    if (electsLeader(status)) {
+      throw CommandFailure.refused(
+          "%s is the elected leader, and is replaced automatically if it fails; to replace it now, run `quorate leader step-down%s`"
+              .formatted(leader, targetOption()));
+    }
+    // A running primary that is cut off from the replicas cannot step down, so it may be forced
+    // out.
+    if (status.writable() && !(acceptLoss && plan(client).dataLossPossible())) {
+      throw CommandFailure.refused(
+          "the primary %s is running and accepts writes; to replace it, run `quorate leader step-down%s`, or stop it first if the replicas cannot reach it"
+              .formatted(leader, targetOption()));
+    }
   }
 }

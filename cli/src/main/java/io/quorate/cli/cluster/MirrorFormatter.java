@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 
-/** Formats the status of mirrors for {@code quorate status} and {@code quorate mirror}. */
+/** Formats the status of mirrors for {@code quorate status}. */
 final class MirrorFormatter {
   private MirrorFormatter() {}
 

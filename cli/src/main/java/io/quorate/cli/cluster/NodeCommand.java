@@ -1,36 +1,37 @@
 package io.quorate.cli.cluster;
 
 import io.quorate.cli.ClientCommand;
+import io.quorate.cli.CommandFailure;
 import io.quorate.cli.CommandGroup;
 import io.quorate.cli.ExitCode;
+import io.quorate.cli.output.ProgressLine;
 import io.quorate.client.Admin;
 import io.quorate.client.MemberRole;
 import io.quorate.client.MembershipChange;
 import io.quorate.client.OkToStopResult;
 import io.quorate.client.QuorateClient;
-import io.quorate.harness.text.Table;
-import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.client.ResyncStatus;
 import io.quorate.proto.v1.OkToStopReply;
-import io.quorate.server.http.v1.MemberRoutes.NodeList;
+import io.quorate.proto.v1.ResyncReply;
 import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Groups the {@code quorate node} subcommands, which manage cluster membership. */
 @Command(
     name = "node",
-    aliases = "member",
-    description = "Manages cluster membership.",
+    description = "Adds, removes, drains, checks and repairs nodes.",
     subcommands = {
-      NodeCommand.NodeListCommand.class,
       NodeCommand.NodeAddCommand.class,
       NodeCommand.NodeRemoveCommand.class,
       NodeCommand.NodePromoteCommand.class,
       NodeCommand.NodeDemoteCommand.class,
       NodeCommand.NodeDrainCommand.class,
       NodeCommand.NodeUndrainCommand.class,
-      NodeCommand.NodeOkToStopCommand.class
+      NodeCommand.NodeOkToStopCommand.class,
+      NodeHealthCommand.class,
+      NodeCommand.NodeResyncCommand.class,
+      NodeCompactCommand.class
     })
 public final class NodeCommand extends CommandGroup {
 
@@ -60,14 +61,17 @@ public final class NodeCommand extends CommandGroup {
     }
   }
 
+  /** Base class for the commands that change an existing member. */
+  abstract static class MemberSubcommand extends MembershipSubcommand {
+    @Parameters(paramLabel = "NODE", description = "Name of the member.")
+    String node = "";
+  }
+
   @Command(
       name = "remove",
       description = "Permanently removes a node from the cluster. --timeout defaults to 60s.",
       footer = {"", "Example:", "  quorate node remove n4"})
-  static final class NodeRemoveCommand extends MembershipSubcommand {
-    @Parameters(paramLabel = "NODE", description = "Node to remove.")
-    private String node = "";
-
+  static final class NodeRemoveCommand extends MemberSubcommand {
     @Option(
         names = "--force",
         description =
@@ -85,13 +89,10 @@ public final class NodeCommand extends CommandGroup {
       name = "promote",
       description = {
         "Promotes a learner to voter once it has caught up. --timeout defaults to 60s.",
-        "To make a node the leader or primary, use `quorate switchover` or `quorate failover`."
+        "To make a node the leader or primary, use `quorate leader step-down --to NODE`."
       },
       footer = {"", "Example:", "  quorate node promote n4"})
-  static final class NodePromoteCommand extends MembershipSubcommand {
-    @Parameters(paramLabel = "NODE", description = "Learner to promote.")
-    private String node = "";
-
+  static final class NodePromoteCommand extends MemberSubcommand {
     @Override
     MembershipChange change(Admin admin) {
       return admin.promoteNode(node);
@@ -102,10 +103,7 @@ public final class NodeCommand extends CommandGroup {
       name = "demote",
       description = "Demotes a voter to learner. --timeout defaults to 60s.",
       footer = {"", "Example:", "  quorate node demote n3"})
-  static final class NodeDemoteCommand extends MembershipSubcommand {
-    @Parameters(paramLabel = "NODE", description = "Voter to demote.")
-    private String node = "";
-
+  static final class NodeDemoteCommand extends MemberSubcommand {
     @Override
     MembershipChange change(Admin admin) {
       return admin.demoteNode(node);
@@ -113,7 +111,7 @@ public final class NodeCommand extends CommandGroup {
   }
 
   /** Base class for drain and undrain, which copy no data and so use the global default timeout. */
-  abstract static class DrainSubcommand extends MembershipSubcommand {
+  abstract static class DrainSubcommand extends MemberSubcommand {
     @Override
     final Duration timeout() {
       return root().timeout();
@@ -127,9 +125,6 @@ public final class NodeCommand extends CommandGroup {
               + " becoming leader.",
       footer = {"", "Example:", "  quorate node drain n1"})
   static final class NodeDrainCommand extends DrainSubcommand {
-    @Parameters(paramLabel = "NODE", description = "Node to drain.")
-    private String node = "";
-
     @Override
     MembershipChange change(Admin admin) {
       return admin.drainNode(node);
@@ -141,9 +136,6 @@ public final class NodeCommand extends CommandGroup {
       description = "Allows a drained node to become leader again.",
       footer = {"", "Example:", "  quorate node undrain n1"})
   static final class NodeUndrainCommand extends DrainSubcommand {
-    @Parameters(paramLabel = "NODE", description = "Drained node.")
-    private String node = "";
-
     @Override
     MembershipChange change(Admin admin) {
       return admin.undrainNode(node);
@@ -151,27 +143,39 @@ public final class NodeCommand extends CommandGroup {
   }
 
   @Command(
-      name = "list",
-      description =
-          "Lists the members of the cluster. Use `quorate status` for their health and lag.",
-      footer = {"", "Example:", "  quorate node list"})
-  static final class NodeListCommand extends ClientCommand {
+      name = "resync",
+      description = {
+        "Replaces a node's data with a copy of the leader's data.",
+        "Use this command to repair a node that has halted or whose data is suspect. A node that is"
+            + " still serving continues to serve until the copy is complete.",
+        "Exits with 5 if the node is the leader or has the only copy of the data."
+      },
+      footer = {"", "Example:", "  quorate node resync n2 && quorate scrub"})
+  static final class NodeResyncCommand extends ClientCommand {
+    private static final int POLL_INTERVAL_MS = 500;
+
+    @Parameters(paramLabel = "NODE", description = "Node to resync.")
+    private String node = "";
+
     @Override
-    protected int run(QuorateClient client) {
-      var status = client.admin().status();
-      var table = new Table("NODE", "ADDRESS", "ROLE", "VOTER", "REACHABLE");
-
-      for (var node : members(status)) {
-
-        table.row(
-            node.name(),
-            node.address(),
-            NodeFormatter.role(status, node),
-            node.voter() ? "yes" : "no",
-            node.reachable() ? "yes" : "no");
+    protected int run(QuorateClient client) throws InterruptedException {
+      var resync = client.admin().startResync(node);
+      output().note(node + ": " + resync.message());
+      try (var progress = new ProgressLine(terminal(), "%,d bytes copied"::formatted)) {
+        while (resync.state() == ResyncStatus.State.RUNNING) {
+          progress.show(resync.bytesReceived());
+          Thread.sleep(POLL_INTERVAL_MS);
+          resync = client.admin().resyncStatus(node);
+        }
       }
-      if (output().json()) output().response(NodeList.of(lastReply(ClusterStatus.class)));
-      else output().text(table.toString());
+      if (resync.state() != ResyncStatus.State.DONE) {
+        throw CommandFailure.failed(node + ": " + resync.message());
+      }
+      if (output().json()) {
+        output().response(lastReply(ResyncReply.class));
+      } else {
+        output().line(node + ": " + resync.message());
+      }
       return ExitCode.OK;
     }
   }

@@ -14,8 +14,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "status",
     description = {
-      "Shows the leader, the role and lag of each node, and how many more failures the cluster can"
-          + " tolerate.",
+      "Shows the leader, each node's role and lag, and how many more failures are tolerated.",
       "Mirrors appear below their upstream, with their lag behind it and the age of their data.",
       "Queries every endpoint and reports any disagreement between them.",
       "Exits with 3 if the cluster does not accept writes or no node responds."

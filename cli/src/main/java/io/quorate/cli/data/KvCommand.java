@@ -11,7 +11,6 @@ import picocli.CommandLine.Command;
       KvPutCommand.class,
       KvGetCommand.class,
       KvDeleteCommand.class,
-      KvDeleteRangeCommand.class,
       KvScanCommand.class,
       KvImportCommand.class,
       KvExportCommand.class,

@@ -1,11 +1,16 @@
 package io.quorate.cli.data;
 
+import com.google.common.primitives.Booleans;
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
+import io.quorate.cli.output.PluralFormatter;
 import io.quorate.client.DeleteOptions;
+import io.quorate.client.DeleteRangeResult;
 import io.quorate.client.QuorateClient;
 import io.quorate.server.http.v1.KeyRoutes.DeleteKeyResponse;
+import io.quorate.server.http.v1.KeyRoutes.DeleteKeysResponse;
 import io.quorate.server.http.v1.KeyRoutes.KeyDeleteResult;
+import io.quorate.server.http.v1.KeyRoutes.RangeDeleteResult;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -15,13 +20,16 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "delete",
-    aliases = "del",
-    description = "Deletes a key. Succeeds even if the key does not exist.",
+    description = {
+      "Deletes a key, or a range of keys. Succeeds even if none exists.",
+      "A range is deleted in atomic batches of at most 1,000 keys."
+    },
     footer = {
       "",
       "Examples:",
       "  quorate kv delete user:1",
       "  quorate kv delete --prefix session:",
+      "  quorate kv delete log:2024 --end log:2025",
       "  quorate kv delete --all"
     })
 final class KvDeleteCommand extends ClientCommand {
@@ -30,6 +38,15 @@ final class KvDeleteCommand extends ClientCommand {
 
   @Option(names = "--prefix", description = "Deletes every key that starts with KEY.")
   private boolean prefix;
+
+  @Option(
+      names = "--end",
+      paramLabel = "END",
+      description = "Deletes the keys from KEY (inclusive) to END (exclusive).")
+  private @Nullable String end;
+
+  @Option(names = "--unbounded", description = "Deletes the keys from KEY through the last key.")
+  private boolean unbounded;
 
   @Option(
       names = "--all",
@@ -59,21 +76,22 @@ final class KvDeleteCommand extends ClientCommand {
 
   @Override
   protected int run(QuorateClient client) throws IOException {
-    if ((prefix || all) && (revision != null || version != null || previous)) {
-      throw usage(
-          "--prefix and --all cannot be combined with --if-revision, --if-version or --previous");
+    var ranges = Booleans.countTrue(prefix, end != null, unbounded, all);
+    if (ranges > 1) throw usage("specify only one of --prefix, --end, --unbounded and --all");
+    if (ranges > 0 && (revision != null || version != null || previous)) {
+      throw usage("--if-revision, --if-version and --previous apply only to a single key");
     }
+    if (all == (key != null)) throw usage("specify either KEY or --all");
     var kv = write.applyTo(client.kv());
-    if (all) {
-      if (key != null || prefix) throw usage("--all cannot be combined with KEY or --prefix");
+    if (key == null) {
       if (!yes) ConfirmationPrompt.require(terminal(), "This deletes every key in the cluster.");
-      KvDeleteRangeCommand.print(output(), kv.deleteAll());
+      print(kv.deleteAll());
       return ExitCode.OK;
     }
-    if (key == null) throw usage("specify KEY or --all");
     var bytes = encoding.key(key);
-    if (prefix) {
-      KvDeleteRangeCommand.print(output(), kv.deletePrefix(bytes));
+    if (ranges > 0) {
+      if (end != null) print(kv.deleteRange(bytes, encoding.key(end)));
+      else print(prefix ? kv.deletePrefix(bytes) : kv.deleteFrom(bytes));
       return ExitCode.OK;
     }
     var result = kv.delete(bytes, options());
@@ -91,6 +109,16 @@ final class KvDeleteCommand extends ClientCommand {
               old -> output().line("deleted version " + old.version() + ": " + encoding.line(old)));
     }
     return ExitCode.OK;
+  }
+
+  private void print(DeleteRangeResult result) {
+    if (output().json()) {
+      var deleted = new RangeDeleteResult(result.deleted(), false);
+      output().response(new DeleteKeysResponse(deleted, ApiRecords.receipt(result.write())));
+    } else {
+      var keys = PluralFormatter.of(result.deleted(), "key");
+      output().line("deleted " + keys + ", " + WriteOptions.text(result.write()));
+    }
   }
 
   private DeleteOptions options() {

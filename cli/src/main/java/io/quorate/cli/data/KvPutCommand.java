@@ -25,7 +25,6 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "put",
-    aliases = "set",
     description = "Sets a key's value.",
     footer = {
       "",

@@ -17,7 +17,6 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "scan",
-    aliases = "list",
     description = {
       "Lists the keys that start with PREFIX, in order, from a consistent snapshot.",
       "Prints one tab-separated key and value per line. With -o json, prints one object:"

@@ -18,9 +18,9 @@ import picocli.CommandLine.Option;
 @Command(
     name = "scrub",
     description = {
-      "Compares the data on every node's disk at the same log index, and lists the differences.",
+      "Compares the data on all nodes' disks at one log index, and lists the differences.",
       "Writes continue during a scrub. A node whose data differs from the majority halts; repair it"
-          + " with `quorate replication resync`.",
+          + " with `quorate node resync`.",
       "Exits with 1 if differences are found, or 4 if the check is incomplete."
     },
     footer = {

@@ -38,8 +38,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "usage",
     description = {
-      "Shows what takes up space: the parts of each node's data directory, the largest key"
-          + " prefixes, and the collections.",
+      "Shows what takes up space: each node's files, key prefixes and collections.",
       "Sizes of keys and documents are exact and uncompressed. Measuring them reads all of them on"
           + " one node, at a low priority. Exits with code 3 if a part of the report is unavailable"
           + " or not permitted."

@@ -5,7 +5,7 @@ import static io.quorate.cli.debug.BundleItem.redactLines;
 
 import com.google.common.net.HostAndPort;
 import com.google.protobuf.Message;
-import io.quorate.cli.cluster.ElectionCommand;
+import io.quorate.cli.cluster.LeaderHistoryCommand;
 import io.quorate.cli.cluster.StatusTable;
 import io.quorate.client.Admin;
 import io.quorate.client.ClusterStatus;
@@ -86,7 +86,7 @@ record BundleCollector(Admin admin, Supplier<Message> statusReply, DebugHttpClie
             () ->
                 BundleItem.collect(
                     "elections.txt",
-                    () -> redactLines(ElectionCommand.explain(admin.elections(0)))));
+                    () -> redactLines(LeaderHistoryCommand.explain(admin.elections(0)))));
     var described = endpoints.stream().map(endpoint -> async(() -> describe(endpoint))).toList();
     var cluster = new ArrayList<BundleItem>();
     var byGrpcAddress = new LinkedHashMap<String, Target>();

@@ -10,6 +10,8 @@ import io.quorate.harness.drill.ReportFile;
 import io.quorate.harness.drill.ReportJson;
 import io.quorate.harness.drill.ReportText;
 import io.quorate.harness.local.LocalCluster;
+import io.quorate.harness.text.Table;
+import io.quorate.json.Json;
 import io.quorate.text.SpellingSuggestions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -44,6 +46,7 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "Examples:",
+      "  quorate drill run --list",
       "  quorate drill run leader-kill",
       "  quorate drill run rolling-restart --max-gap 500ms --report upgrade.html",
       "  quorate drill run step-down --endpoints db1:7400,db2:7400 -o json"
@@ -58,10 +61,11 @@ final class DrillRunCommand extends Subcommand {
 
   private static final int SEED_BOUND = 1_000_000;
 
-  @Parameters(
-      paramLabel = "NAME",
-      description = "Name of the drill, as shown by `quorate drill list`.")
+  @Parameters(arity = "0..1", paramLabel = "NAME", description = "Name of the drill.")
   private String name = "";
+
+  @Option(names = "--list", description = "Lists the available drills instead of running one.")
+  private boolean list;
 
   @Option(
       names = "--seed",
@@ -94,6 +98,8 @@ final class DrillRunCommand extends Subcommand {
 
   @Override
   public Integer call() throws Exception {
+    if (list != name.isEmpty()) throw usage("specify either NAME or --list");
+    if (list) return printDrills();
     var drill =
         Drill.named(name)
             .orElseThrow(
@@ -117,6 +123,22 @@ final class DrillRunCommand extends Subcommand {
       if (report != null) output().note("report written to " + report);
     }
     return result.passed() ? ExitCode.OK : ExitCode.FAILED;
+  }
+
+  private int printDrills() {
+    var table = new Table("DRILL", "WORKS ON", "DESCRIPTION");
+    var json = new ArrayList<Json.Fields>();
+    for (var drill : Drill.values()) {
+      table.row(drill, drill.needsHost() ? "local clusters" : "any cluster", drill.description());
+      json.add(
+          Json.fields()
+              .add("drill", drill.toString())
+              .add("requires_host", drill.needsHost())
+              .add("description", drill.description()));
+    }
+    if (output().json()) output().document(json);
+    else output().text(table.toString());
+    return ExitCode.OK;
   }
 
   private Optional<ReportFile> reportFile() {

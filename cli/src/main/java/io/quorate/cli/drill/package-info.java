@@ -1,6 +1,6 @@
 /**
  * The {@code quorate drill} commands, which run the fault-injection tests in {@link
- * io.quorate.harness.drill}.
+ * io.quorate.harness.drill} and the history checkers in {@link io.quorate.checker}.
  */
 @NullMarked
 package io.quorate.cli.drill;

@@ -1,4 +1,4 @@
-/** The commands that show which clients cause a cluster's load. */
+/** The command that shows which clients cause a cluster's load. */
 @NullMarked
 package io.quorate.cli.load;
 

@@ -14,9 +14,11 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "down",
-    description =
-        "Stops the local cluster. Sends SIGTERM to all nodes, then SIGKILL to any that are still"
-            + " running after the grace period.",
+    description = {
+      "Stops the local cluster.",
+      "Sends SIGTERM to all nodes, then SIGKILL to any that are still running after the grace"
+          + " period."
+    },
     footer = {"", "Example:", "  quorate down --wipe"})
 public final class DownCommand extends Subcommand {
   @Option(

@@ -15,11 +15,10 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "restart",
     description = {
-      "Restarts a local node, or all running nodes one at a time: mirrors, then followers, and the"
-          + " leader last. Waits until each node is ready and has caught up, and stops at the first"
-          + " one that fails.",
-      "The leader transfers leadership before it stops. A primary without automatic failover is"
-          + " replaced by a switchover.",
+      "Restarts a local node, or all running nodes one at a time.",
+      "Restarts mirrors, then followers, and last the leader or primary, which first steps down."
+          + " Waits until each node is ready and has caught up, and stops at the first one that"
+          + " fails.",
       "Exits with 5 if stopping a node would make the cluster unavailable, unless it is the only"
           + " member. The default --timeout is 60s for each step."
     },

@@ -30,15 +30,16 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /** Implements {@code quorate up}, which creates a local cluster or restarts its stopped nodes. */
 @Command(
     name = "up",
     description = {
-      "Starts a local cluster as background processes and waits until it accepts writes.",
-      "Each node uses three consecutive ports (gRPC, Raft, HTTP). Node n1 starts at the base port,"
-          + " n2 at the base port + 10, and so on. Mirrors use the ports after those of the"
-          + " members.",
+      "Starts a local cluster, or its stopped nodes, and waits until it accepts writes.",
+      "Each node is a background process, and uses three consecutive ports (gRPC, Raft, HTTP). Node"
+          + " n1 starts at the base port, n2 at the base port + 10, and so on. Mirrors use the"
+          + " ports after those of the members.",
       "With --tls, creates a CA and certificates in DIR/tls, and the nodes require TLS and enforce"
           + " access control. Commands that address this cluster then authenticate as the user"
           + " admin.",
@@ -50,7 +51,8 @@ import picocli.CommandLine.Option;
       "  quorate up --nodes 3 --learners 1",
       "  quorate up --mirrors 2",
       "  quorate up --etcd",
-      "  quorate up --tls"
+      "  quorate up --tls",
+      "  quorate up n2"
     })
 public final class UpCommand extends Subcommand {
   private static final List<String> MODES = List.of("consensus", ClusterFile.PRIMARY_REPLICA);
@@ -75,6 +77,14 @@ public final class UpCommand extends Subcommand {
 
   private static final String CLUSTER = "cluster";
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
+
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "NODE",
+      description =
+          "Starts only this stopped node or mirror, and waits until it responds and has passed its"
+              + " startup checks.")
+  private @Nullable String only;
 
   @Option(
       names = "--nodes",
@@ -165,6 +175,7 @@ public final class UpCommand extends Subcommand {
 
   @Override
   public Integer call() throws Exception {
+    if (only != null) return startNode(only);
     if (mode != null && !MODES.contains(mode))
       throw usage("--mode must be one of %s; found '%s'".formatted(String.join(", ", MODES), mode));
     if (restore == null && selector.isSpecified())
@@ -184,6 +195,19 @@ public final class UpCommand extends Subcommand {
         .print(
             Duration.ofNanos(System.nanoTime() - startedAt),
             PendingRestarts.of(cluster.file(), running));
+    return ExitCode.OK;
+  }
+
+  private int startNode(String name) throws IOException, InterruptedException {
+    for (var option : spec().commandLine().getParseResult().matchedOptions()) {
+      if (!option.inherited()) {
+        throw usage(option.longestName() + " applies to the whole cluster; omit it, or NODE");
+      }
+    }
+    var cluster = LocalCluster.open(root().dataDirectory(), terminal().environment());
+    var started = cluster.startAndAwait(cluster.node(name), root().timeoutOr(DEFAULT_TIMEOUT));
+    var state = started ? "started" : "was already running";
+    KillCommand.printState(output(), name, cluster.node(name).pid(), state);
     return ExitCode.OK;
   }
 

@@ -128,7 +128,7 @@ record UpReport(ClusterFile file, Output output, boolean hasDataOption) {
       %1$s kv put user:1 Ada%2$s
       %1$s auth whoami%2$s
       %1$s status%2$s
-      %1$s token create admin%2$s  # to log in to the console
+      %1$s auth token create admin%2$s  # to log in to the console
       curl %4$s %5$s/status
       %1$s down%2$s
     """

@@ -12,12 +12,15 @@ import picocli.CommandLine.Command;
 
 @Command(
     name = "auth",
-    description = "Turns access control on or off, and shows the current identity.",
+    description = "Manages access control: users, roles and bearer tokens.",
     subcommands = {
       AuthCommand.AuthEnableCommand.class,
       AuthCommand.AuthDisableCommand.class,
       AuthCommand.AuthStatusCommand.class,
-      AuthCommand.AuthWhoAmICommand.class
+      AuthCommand.AuthWhoAmICommand.class,
+      UserCommand.class,
+      RoleCommand.class,
+      TokenCommand.class
     })
 public final class AuthCommand extends CommandGroup {
 

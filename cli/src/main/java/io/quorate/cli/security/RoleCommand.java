@@ -24,12 +24,12 @@ import picocli.CommandLine.Command;
       RoleCommand.RoleGrantCommand.class,
       RoleCommand.RoleRevokeCommand.class
     })
-public final class RoleCommand extends CommandGroup {
+final class RoleCommand extends CommandGroup {
 
   @Command(
       name = "create",
       description = "Creates a role without permissions.",
-      footer = {"", "Example:", "  quorate role create app"})
+      footer = {"", "Example:", "  quorate auth role create app"})
   static final class RoleCreateCommand extends RoleChangeCommand {
     @Override
     String change(Auth auth) {
@@ -41,7 +41,7 @@ public final class RoleCommand extends CommandGroup {
   @Command(
       name = "delete",
       description = "Deletes a role and removes it from all users.",
-      footer = {"", "Example:", "  quorate role delete app"})
+      footer = {"", "Example:", "  quorate auth role delete app"})
   static final class RoleDeleteCommand extends RoleChangeCommand {
     @Override
     String change(Auth auth) {
@@ -62,7 +62,7 @@ public final class RoleCommand extends CommandGroup {
   @Command(
       name = "list",
       description = "Lists the roles with their permissions.",
-      footer = {"", "Example:", "  quorate role list"})
+      footer = {"", "Example:", "  quorate auth role list"})
   static final class RoleListCommand extends ClientCommand {
 
     @Override
@@ -90,9 +90,9 @@ public final class RoleCommand extends CommandGroup {
       footer = {
         "",
         "Examples:",
-        "  quorate role grant app read,write --prefix app/",
-        "  quorate role grant app read --collection 'docs*'",
-        "  quorate role grant monitoring read --cluster"
+        "  quorate auth role grant app read,write --prefix app/",
+        "  quorate auth role grant app read --collection 'docs*'",
+        "  quorate auth role grant monitoring read --cluster"
       })
   static final class RoleGrantCommand extends RoleGrantsCommand {
     @Override
@@ -107,7 +107,7 @@ public final class RoleCommand extends CommandGroup {
       name = "revoke",
       description =
           "Removes permissions from a role. Each must be specified exactly as it was granted.",
-      footer = {"", "Example:", "  quorate role revoke app write --prefix app/"})
+      footer = {"", "Example:", "  quorate auth role revoke app write --prefix app/"})
   static final class RoleRevokeCommand extends RoleGrantsCommand {
     @Override
     String change(Auth auth, List<Grant> grants) {

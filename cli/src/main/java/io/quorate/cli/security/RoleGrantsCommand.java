@@ -11,7 +11,10 @@ import java.util.Locale;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The base class of {@code role grant} and {@code role revoke}, which take the same arguments. */
+/**
+ * The base class of {@code auth role grant} and {@code auth role revoke}, which take the same
+ * arguments.
+ */
 abstract class RoleGrantsCommand extends RoleChangeCommand {
   @Parameters(
       index = "1",

@@ -35,7 +35,7 @@ import picocli.CommandLine.Parameters;
       TokenCommand.TokenListCommand.class,
       TokenCommand.TokenRevokeCommand.class
     })
-public final class TokenCommand extends CommandGroup {
+final class TokenCommand extends CommandGroup {
 
   @Command(
       name = "create",
@@ -46,7 +46,7 @@ public final class TokenCommand extends CommandGroup {
       footer = {
         "",
         "Examples:",
-        "  quorate token create orders --ttl 30d --file orders.token",
+        "  quorate auth token create orders --ttl 30d --file orders.token",
         "  quorate kv get app/config --token-file orders.token"
       })
   static final class TokenCreateCommand extends ClientCommand {
@@ -149,7 +149,7 @@ public final class TokenCommand extends CommandGroup {
   @Command(
       name = "list",
       description = "Lists the tokens that have not been revoked, without their secrets.",
-      footer = {"", "Example:", "  quorate token list --user orders"})
+      footer = {"", "Example:", "  quorate auth token list --user orders"})
   static final class TokenListCommand extends ClientCommand {
     @Option(names = "--user", paramLabel = "USER", description = "Lists only this user's tokens.")
     private @Nullable String user;
@@ -191,12 +191,12 @@ public final class TokenCommand extends CommandGroup {
   @Command(
       name = "revoke",
       description = "Revokes a token. Nodes close the streams that were opened with it.",
-      footer = {"", "Example:", "  quorate token revoke 5f3a9c0e71b2d846"})
+      footer = {"", "Example:", "  quorate auth token revoke 5f3a9c0e71b2d846"})
   static final class TokenRevokeCommand extends AuthChangeCommand {
     @Parameters(
         index = "0",
         paramLabel = "ID",
-        description = "ID of the token, as shown by `quorate token list`.")
+        description = "ID of the token, as shown by `quorate auth token list`.")
     private String id = "";
 
     @Override

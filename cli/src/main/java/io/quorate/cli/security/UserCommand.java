@@ -29,16 +29,16 @@ import picocli.CommandLine.Parameters;
       UserCommand.UserRevokeCommand.class,
       UserCommand.UserLimitCommand.class
     })
-public final class UserCommand extends CommandGroup {
+final class UserCommand extends CommandGroup {
 
   @Command(
       name = "create",
       description = {
         "Creates a user.",
-        "The user authenticates with a token (`quorate token create`), or with a certificate whose"
-            + " common name is the name of the user (`quorate certs create --client`)."
+        "The user authenticates with a token (`quorate auth token create`), or with a certificate"
+            + " whose common name is the name of the user (`quorate certs create --client`)."
       },
-      footer = {"", "Example:", "  quorate user create orders --role app"})
+      footer = {"", "Example:", "  quorate auth user create orders --role app"})
   static final class UserCreateCommand extends UserChangeCommand {
     @Option(
         names = "--role",
@@ -61,7 +61,7 @@ public final class UserCommand extends CommandGroup {
         "Deletes a user and revokes the user's tokens.",
         "The user's certificates are rejected only as long as no user has that name."
       },
-      footer = {"", "Example:", "  quorate user delete orders"})
+      footer = {"", "Example:", "  quorate auth user delete orders"})
   static final class UserDeleteCommand extends UserChangeCommand {
     @Override
     String change(Auth auth) {
@@ -74,7 +74,7 @@ public final class UserCommand extends CommandGroup {
   @Command(
       name = "list",
       description = "Lists the users with their roles and limits.",
-      footer = {"", "Example:", "  quorate user list -o json"})
+      footer = {"", "Example:", "  quorate auth user list -o json"})
   static final class UserListCommand extends ClientCommand {
 
     @Override
@@ -98,7 +98,8 @@ public final class UserCommand extends CommandGroup {
   }
 
   /**
-   * The base class of {@code user grant} and {@code user revoke}, which take the same arguments.
+   * The base class of {@code auth user grant} and {@code auth user revoke}, which take the same
+   * arguments.
    */
   abstract static class UserRoleCommand extends UserChangeCommand {
     @Parameters(index = "1", paramLabel = "ROLE", description = "Name of the role.")
@@ -108,7 +109,7 @@ public final class UserCommand extends CommandGroup {
   @Command(
       name = "grant",
       description = "Gives a role to a user.",
-      footer = {"", "Example:", "  quorate user grant orders app"})
+      footer = {"", "Example:", "  quorate auth user grant orders app"})
   static final class UserGrantCommand extends UserRoleCommand {
     @Override
     String change(Auth auth) {
@@ -120,7 +121,7 @@ public final class UserCommand extends CommandGroup {
   @Command(
       name = "revoke",
       description = "Removes a role from a user.",
-      footer = {"", "Example:", "  quorate user revoke orders app"})
+      footer = {"", "Example:", "  quorate auth user revoke orders app"})
   static final class UserRevokeCommand extends UserRoleCommand {
     @Override
     String change(Auth auth) {
@@ -138,7 +139,7 @@ public final class UserCommand extends CommandGroup {
       footer = {
         "",
         "Example:",
-        "  quorate user limit orders --requests-per-second 500 --max-streams 100"
+        "  quorate auth user limit orders --requests-per-second 500 --max-streams 100"
       })
   static final class UserLimitCommand extends UserChangeCommand {
     @Option(

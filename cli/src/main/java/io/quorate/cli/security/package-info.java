@@ -1,7 +1,6 @@
 /**
- * The commands that manage certificates ({@code certs}) and access control ({@code auth}, {@code
- * user}, {@code role} and {@code token}). The certificate commands work on local files and never
- * contact a cluster.
+ * The commands that manage certificates ({@code certs}) and access control ({@code auth}). The
+ * certificate commands work on local files and never contact a cluster.
  */
 @NullMarked
 package io.quorate.cli.security;

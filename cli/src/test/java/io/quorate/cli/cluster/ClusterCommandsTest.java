@@ -9,6 +9,7 @@ import io.quorate.cli.ExitCode;
 import io.quorate.cli.FakeCluster;
 import io.quorate.cli.FakeCluster.CliResult;
 import io.quorate.cli.JsonDocument;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -79,38 +80,52 @@ class ClusterCommandsTest {
     var json = cluster.run("status", "-o", "json");
     assertEquals(ExitCode.UNHEALTHY, json.code());
     assertTrue(json.out().contains("\"leader\":\"\""), json::toString);
-    assertEquals(ExitCode.UNHEALTHY, cluster.run("leader", "show").code());
   }
 
   @Test
   void leaderCommandsChangeTheLeader() {
-    assertEquals("n1, term 3\n", runOk("leader", "show").out());
     assertEquals(
-        "{\"leader\":\"n1\",\"previous\":\"n3\",\"term\":3,\"duration_ms\":80}\n",
-        runOk("leader", "show", "-o", "json").out());
+        "n1 stepped down, and n2 is now the leader in term 4. Writes were unavailable for at most"
+            + " 42 ms.\n",
+        runOk("leader", "step-down").out());
+    var json = JsonDocument.of(runOk("leader", "step-down", "--to", "n3", "-o", "json").out());
+    assertEquals(List.of("n2", "n3"), List.of(json.get("from"), json.get("to")));
+    assertEquals(42L, json.get("unavailable_ms"));
     assertEquals(
-        "{\"leader\":\"n2\",\"previous\":\"n1\",\"term\":4,\"duration_ms\":42}\n",
-        runOk("leader", "transfer", "n2", "--wait", "-o", "json").out());
-    runOk("leader", "step-down", "--wait");
-    assertEquals("n1, term 5\n", runOk("leader", "show").out());
-    assertTrue(runOk("leader", "elect", "n3").out().startsWith("n3 is the leader in term 6"));
-    assertTrue(runOk("leader", "elect", "n3", "-o", "json").out().contains("\"term\":6"));
+        """
+        n3, the leader in term 5, ignores its peers for 5s.
+        n1 won the election in term 6. Writes were unavailable for 20 ms.
+        """,
+        runOk("leader", "elect").out());
+    assertEquals(
+        "{\"from\":\"n1\",\"to\":\"n2\",\"term\":7,\"unavailable_ms\":20}\n",
+        runOk("leader", "elect", "-o", "json").out());
+  }
+
+  @Test
+  void leaderHistorySaysIfItMayLackTheLatestElection() {
+    assertEquals("", runOk("leader", "history").err());
+    cluster.admin().setTerm(4);
+    var err = runOk("leader", "history").err();
+    assertTrue(err.contains("lacks the election of n1 in term 4"), err);
+    cluster.admin().loseQuorum();
+    assertTrue(runOk("leader", "history").err().contains("may be incomplete"));
   }
 
   @Test
   void exitsWith1ForAnUnknownNode() {
-    var result = cluster.run("leader", "transfer", "n9");
+    var result = cluster.run("leader", "step-down", "--to", "n9");
     assertEquals(ExitCode.FAILED, result.code(), result::toString);
     assertTrue(result.err().contains("n9"), result::toString);
   }
 
   @Test
-  void electionListShowsCauseAndDowntime() {
-    var json = JsonDocument.of(runOk("election", "list", "-o", "json").out());
+  void leaderHistoryShowsCauseAndDowntime() {
+    var json = JsonDocument.of(runOk("leader", "history", "-o", "json").out());
     assertEquals(1_750_000_000_000L, json.get("elections.0.time_ms"));
     assertEquals("the process of n3 ended", json.get("elections.0.cause"));
     assertEquals(95L, json.get("elections.0.unavailable_ms"));
-    var explained = runOk("election", "list", "--explain").out();
+    var explained = runOk("leader", "history", "--explain").out();
     assertTrue(explained.contains("n1 became leader, replacing n3"), explained);
     assertTrue(explained.contains("writes were unavailable for 95ms"), explained);
     assertTrue(explained.contains("Measured: process_exit. "), explained);
@@ -155,9 +170,7 @@ class ClusterCommandsTest {
   void textShowsEpochAndTermWhileJsonKeepsTheRawTerm() {
     cluster.admin().setTerm(1_995_200_000_000L);
     for (var line :
-        new String[] {
-          "leader step-down", "leader show", "status", "election list", "election list --explain"
-        }) {
+        new String[] {"leader step-down", "status", "leader history", "leader history --explain"}) {
       var out = runOk(line.split(" ", -1)).out();
       assertTrue(out.contains("epoch 2, term 1"), out);
       assertFalse(out.contains("1995200000001"), out);
@@ -166,10 +179,9 @@ class ClusterCommandsTest {
   }
 
   @Test
-  void electingTheLeaderSaysThatNoElectionWasHeld() {
+  void steppingDownToTheLeaderChangesNothing() {
     assertEquals(
-        "n1 is already the leader in term 3; no election was held\n",
-        runOk("leader", "elect", "n1").out());
+        "n1 is already the leader in term 3.\n", runOk("leader", "step-down", "--to", "n1").out());
   }
 
   @Test
@@ -181,9 +193,9 @@ class ClusterCommandsTest {
 
   @Test
   void listsTheMembers() {
-    var out = runOk("member", "list").out();
-    assertTrue(out.contains("n1    " + cluster.address(0)), out);
-    var json = JsonDocument.of(runOk("node", "list", "-o", "json").out());
+    var out = runOk("status").out();
+    assertTrue(out.matches("(?s).*n1 +leader +running +" + cluster.address(0) + ".*"), out);
+    var json = JsonDocument.of(runOk("status", "-o", "json").out());
     assertEquals("follower", json.get("nodes.2.role"));
   }
 

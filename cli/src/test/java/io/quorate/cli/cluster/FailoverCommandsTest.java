@@ -30,41 +30,59 @@ class FailoverCommandsTest {
 
   @Test
   void transfersLeadershipIfTheClusterElectsItsLeader() {
-    expect(ExitCode.OK, "n3 will replace n1", "switchover n3 --dry-run");
-    expect(ExitCode.REFUSED, "n9 is not a reachable voter", "switchover n9 --dry-run");
-    expect(ExitCode.OK, "\"from\":\"n1\",\"to\":\"n3\",\"done\":true", "switchover n3 -o json");
-    expect(ExitCode.OK, "n2 is the leader", "failover --candidate n2");
-    expect(ExitCode.OK, "n1 is the leader", "switchover");
+    expect(ExitCode.OK, "\"done\":false", "leader step-down --to n3 --dry-run -o json");
+    expect(
+        ExitCode.OK,
+        "\"from\":\"n1\",\"to\":\"n3\",\"done\":true",
+        "leader step-down --to n3 -o json");
+    expect(ExitCode.OK, "n1 is now the leader", "leader step-down");
+  }
+
+  @Test
+  void failoverRefusesToReplaceAHealthyLeaderOrPrimary() {
+    expect(ExitCode.REFUSED, "`quorate leader step-down --to n2`", "failover --to n2");
+    cluster.admin().appointPrimary();
+    for (var line : List.of("failover", "failover --dry-run", "failover --accept-loss")) {
+      expect(
+          ExitCode.REFUSED, "accepts writes; to replace it, run `quorate leader step-down`", line);
+    }
+  }
+
+  @Test
+  void failoverCanForceOutAPrimaryThatIsCutOffFromItsReplicas() {
+    cluster.admin().appointPrimary();
+    cluster.admin().isolate("n1");
+    expect(ExitCode.REFUSED, "stop it first", "failover");
+    expect(ExitCode.OK, "n2 is now the primary", "failover --accept-loss");
   }
 
   @Test
   void neverForcesARecovery() {
     cluster.admin().loseQuorum();
-    expect(ExitCode.UNHEALTHY, "quorate recover plan", "failover --accept-loss");
+    expect(ExitCode.UNHEALTHY, "quorate recover quorum --dry-run", "failover --accept-loss");
   }
 
   @Test
   void promotesAReplicaWithoutAutomaticFailover() {
     cluster.admin().appointPrimary();
-    expect(ExitCode.OK, "\"done\":false", "switchover --dry-run -o json");
-    expect(ExitCode.OK, "\"done\":false", "replication promote --dry-run -o json");
-    expect(ExitCode.OK, "\"data_loss_possible\":false", "replication promote --dry-run -o json");
-    expect(ExitCode.OK, "n3 is now the primary", "switchover n3");
+    expect(ExitCode.OK, "\"done\":false", "leader step-down --dry-run -o json");
+    expect(ExitCode.OK, "\"data_loss_possible\":false", "leader step-down --dry-run -o json");
+    expect(ExitCode.OK, "n3 is now the primary", "leader step-down --to n3");
   }
 
   /** The server alone may wait 10 s for the target to catch up, and then restarts each member. */
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "switchover",
-        "failover",
-        "recover apply",
-        "replication promote",
+        "leader step-down",
+        "failover --accept-loss",
+        "recover quorum",
         "replication mode sync",
         "replication auto-failover on"
       })
   void waitsLongerForAPromotionThanForOtherRequests(String line) {
     cluster.admin().appointPrimary();
+    if (line.startsWith("failover")) cluster.admin().loseQuorum();
     expect(ExitCode.OK, "", line);
     assertTrue(cluster.admin().promotionDeadlineSeconds() > 30);
     expect(ExitCode.OK, "", line + " --timeout 20s");
@@ -75,7 +93,7 @@ class FailoverCommandsTest {
   void onlyFailoverReplacesAnUnreachablePrimary() {
     cluster.admin().appointPrimary();
     cluster.admin().loseQuorum();
-    expect(ExitCode.UNHEALTHY, "quorate failover", "switchover");
+    expect(ExitCode.UNHEALTHY, "quorate failover", "leader step-down");
     var err = expect(ExitCode.REFUSED, "--accept-loss", "failover").err();
     assertEquals(1, err.lines().filter(line -> line.contains("Writes may be lost")).count(), err);
     expect(ExitCode.OK, "n2 is now the primary", "failover --accept-loss");
@@ -85,16 +103,12 @@ class FailoverCommandsTest {
   void warnsBeforePromotingADrainedReplica() {
     cluster.admin().appointPrimary();
     expect(ExitCode.OK, "drained", "node drain n2");
-    for (var line : List.of("switchover n2 --dry-run", "switchover -o json", "failover n2")) {
+    for (var line : List.of("leader step-down --to n2 --dry-run", "leader step-down -o json")) {
       expect(ExitCode.OK, "Warning: n2 is drained", line);
     }
-    var other = expect(ExitCode.OK, "n3 is now the primary", "switchover n3");
+    var other = expect(ExitCode.OK, "n3 is now the primary", "leader step-down --to n3");
     assertFalse(other.err().contains("drained"), other::toString);
-  }
-
-  @Test
-  void aDryRunRejectsATransferToADrainedVoter() {
-    expect(ExitCode.OK, "drained", "node drain n2");
-    expect(ExitCode.REFUSED, "quorate node undrain n2", "switchover n2 --dry-run");
+    cluster.admin().loseQuorum();
+    expect(ExitCode.OK, "Warning: n2 is drained", "failover --to n2 --accept-loss");
   }
 }

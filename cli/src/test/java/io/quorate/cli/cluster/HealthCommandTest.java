@@ -78,7 +78,7 @@ class HealthCommandTest {
     var output = new ByteArrayOutputStream();
     var stream = new PrintStream(output, true, UTF_8);
     var terminal = new Terminal(InputStream.nullInputStream(), stream, stream, Map.of(), false);
-    var actual = Main.run(terminal, ("health " + options).split(" ", -1));
+    var actual = Main.run(terminal, ("node health " + options).split(" ", -1));
     assertTrue(output.toString(UTF_8).contains(text), output.toString(UTF_8));
     assertEquals(exitCode, actual);
   }

@@ -81,14 +81,13 @@ class MirrorCommandsTest {
     assertEquals(ExitCode.UNHEALTHY, status.code(), status::toString);
     assertEquals(List.of("m2", "└─ m1"), tree(status.out()), status::toString);
     assertTrue(status.out().matches("(?s).* 40 +- +2m05s .*m2: n2 is down.*"), status::toString);
-    assertEquals(ExitCode.OK, cluster.run("mirror", "list").code());
   }
 
   @Test
   void commandsOnAllMembersFailIfOnlyAMirrorResponds(@TempDir Path directory) throws IOException {
     cluster.admin().hideMembers();
     var pairs = Files.writeString(directory.resolve("pairs.tsv"), "a\t1\n").toString();
-    for (var ran : List.of(cluster.run("node", "list"), cluster.run("kv", "verify", pairs))) {
+    for (var ran : List.of(cluster.run("config", "show"), cluster.run("kv", "verify", pairs))) {
       assertEquals(ExitCode.UNHEALTHY, ran.code(), ran::toString);
       assertTrue(ran.err().contains("no member of the cluster is reachable"), ran::toString);
     }
@@ -108,20 +107,10 @@ class MirrorCommandsTest {
   }
 
   @Test
-  void listsMirrorsAsTextAndJson() {
-    assertEquals("The cluster has no mirrors.\n", cluster.run("mirror", "list").out());
-    assertEquals("{\"mirrors\":[]}\n", cluster.run("mirror", "list", "-o", "json").out());
+  void statusListsMirrorsAsJson() {
     cluster.admin().addMirror(mirror("m1", "n2").setRegion("eu-west"));
-    assertEquals(
-        """
-        MIRROR  ADDRESS  REGION   UPSTREAM  STATE      APPLIED  LAG      STALENESS
-        m1      m1:7400  eu-west  n2        following  40       2, 81ms  130ms
-        """,
-        cluster.run("mirror", "list").out());
-    var json = cluster.run("mirror", "list", "-o", "json").out().strip();
+    var json = cluster.run("status", "-o", "json").out();
     assertTrue(json.contains("\"upstream\":\"n2\""), json);
     assertTrue(json.contains("\"lag_entries\":2,\"lag_ms\":81,\"staleness_ms\":130"), json);
-    assertTrue(
-        cluster.run("status", "-o", "json").out().contains(json.substring(1, json.length() - 1)));
   }
 }

@@ -152,7 +152,7 @@ class DataCommandsTest {
   @Test
   void rangesAreDeleted() {
     for (var i = 0; i < 9; i++) runOk("kv", "put", "k" + i, "v");
-    assertEquals(3L, json(runOk("kv", "delete-range", "k0", "k3", "-o", "json")).get("deleted"));
+    assertEquals(3L, json(runOk("kv", "delete", "k0", "--end", "k3", "-o", "json")).get("deleted"));
     assertEquals(6L, json(runOk("kv", "delete", "--prefix", "k", "-o", "json")).get("deleted"));
   }
 
@@ -502,17 +502,10 @@ class DataCommandsTest {
   }
 
   @Test
-  void delAndSetAreAliases() {
-    runOk("kv", "set", "a", "1");
-    runOk("kv", "del", "a");
-    assertEquals(ExitCode.FAILED, cluster.run("kv", "get", "a").code());
-  }
-
-  @Test
   void acceptsTheVocabularyOfEtcdctl() {
     for (var key : List.of("user:1", "user:2", "other")) runOk("kv", "put", key, "v");
-    runOk("kv", "del", "user:2");
-    assertEquals("user:1\tv\n", runOk("kv", "list", "user:").out());
+    runOk("kv", "delete", "user:2");
+    assertEquals("user:1\tv\n", runOk("kv", "scan", "user:").out());
     assertEquals("user:1\tv\n", runOk("kv", "get", "user:", "--prefix").out());
     assertEquals(ExitCode.USAGE, cluster.run("kv", "get", "user:", "--prefix", "--raw").code());
     var urls = "http://" + cluster.address(0) + "/, http://" + cluster.address(1);

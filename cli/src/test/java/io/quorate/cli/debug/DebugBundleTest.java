@@ -73,12 +73,12 @@ class DebugBundleTest {
     cluster.up(TIMEOUT);
     adminToken = directory.resolve("admin.token");
     readerToken = directory.resolve("reader.token");
-    run(ExitCode.OK, "token create admin --file " + adminToken);
-    run(ExitCode.OK, "role create observer");
-    run(ExitCode.OK, "role grant observer read --cluster");
-    run(ExitCode.OK, "role grant observer read --prefix canary-prefix/");
-    run(ExitCode.OK, "user create reader --role observer");
-    run(ExitCode.OK, "token create reader --file " + readerToken);
+    run(ExitCode.OK, "auth token create admin --file " + adminToken);
+    run(ExitCode.OK, "auth role create observer");
+    run(ExitCode.OK, "auth role grant observer read --cluster");
+    run(ExitCode.OK, "auth role grant observer read --prefix canary-prefix/");
+    run(ExitCode.OK, "auth user create reader --role observer");
+    run(ExitCode.OK, "auth token create reader --file " + readerToken);
 
     run(ExitCode.OK, "kv put canary-key canary-value");
     run(ExitCode.FAILED, "kv put canary-denied canary-value --token-file " + readerToken);

@@ -50,10 +50,10 @@ class DrillCommandsTest {
 
   @Test
   void listShowsAllDrills() {
-    var ran = cluster.run("drill", "list");
+    var ran = cluster.run("drill", "run", "--list");
     for (var drill : Drill.values())
       assertTrue(ran.out().contains(drill.toString()), ran::toString);
-    var json = JsonDocument.of(cluster.run("drill", "list", "-o", "json").out());
+    var json = JsonDocument.of(cluster.run("drill", "run", "--list", "-o", "json").out());
     assertEquals("drain", json.text(Drill.values().length - 1 + ".drill"));
   }
 

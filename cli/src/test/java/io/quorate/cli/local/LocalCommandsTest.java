@@ -166,7 +166,7 @@ class LocalCommandsTest {
     var unknown = CliResult.of("kill", "n9", "--data", directory.toString());
     assertEquals(ExitCode.FAILED, unknown.code());
     assertTrue(unknown.err().contains("expected one of n1, n2, n3"), unknown::toString);
-    var down = CliResult.of("pause", "n1", "--data", directory.toString());
+    var down = CliResult.of("kill", "n1", "--signal=STOP", "--data", directory.toString());
     assertEquals(ExitCode.FAILED, down.code());
     assertTrue(down.err().contains("n1 is not running"), down::toString);
   }

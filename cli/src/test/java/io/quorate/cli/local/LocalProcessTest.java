@@ -66,24 +66,24 @@ class LocalProcessTest {
 
   @Test
   void pausesAndResumesANode() throws Exception {
-    assertEquals(ExitCode.OK, run("pause", "n1").code());
+    assertEquals(ExitCode.OK, run("kill", "n1", "--signal", "STOP").code());
     org.awaitility.Awaitility.await().until(this::state, state -> state == 'T');
-    assertTrue(run("start", "n1").err().contains("n1 is paused; use `quorate resume n1`"));
+    assertTrue(run("up", "n1").err().contains("n1 is paused; use `quorate kill n1 --signal CONT`"));
     assertEquals(
         "{\"node\":\"n1\",\"pid\":" + process.pid() + ",\"state\":\"running\"}\n",
-        run("resume", "n1", "-o", "json").out());
+        run("kill", "n1", "--signal", "CONT", "-o", "json").out());
     org.awaitility.Awaitility.await().until(this::state, state -> state != 'T');
   }
 
   @Test
   void restartRejectsUnknownPausedAndStoppedNodes() throws Exception {
     assertRestartFails("unknown node 'n9'; expected one of n1", "restart", "n9");
-    run("pause", "n1");
+    run("kill", "n1", "--signal", "STOP");
     org.awaitility.Awaitility.await().until(this::state, state -> state == 'T');
     assertRestartFails("n1 is paused", "restart", "n1");
     assertRestartFails("n1 is paused", "restart");
     run("kill", "n1");
-    assertRestartFails("start it with `quorate start n1`", "restart", "n1");
+    assertRestartFails("start it with `quorate up n1`", "restart", "n1");
     assertRestartFails("start the cluster with `quorate up`", "restart");
   }
 
@@ -103,7 +103,7 @@ class LocalProcessTest {
 
   @Test
   void downStopsAPausedNodeGracefully() throws Exception {
-    run("pause", "n1");
+    run("kill", "n1", "--signal", "STOP");
     var ran = run("down", "-o", "json");
     assertEquals(
         "{\"nodes\":[{\"node\":\"n1\",\"end\":\"stopped\"}],\"wiped\":false}\n",
@@ -169,7 +169,7 @@ class LocalProcessTest {
     process.destroyForcibly().waitFor();
     var node = ClusterFile.load(directory).orElseThrow().nodes().getFirst();
     Files.writeString(node.config(), "unknown_key_that_no_server_knows: 1\n");
-    var ran = run("start", "n1");
+    var ran = run("up", "n1");
     assertEquals(ExitCode.FAILED, ran.code(), ran::toString);
     assertTrue(ran.err().contains("exited during startup"), ran::toString);
     assertFalse(

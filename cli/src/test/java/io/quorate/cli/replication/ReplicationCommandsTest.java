@@ -23,19 +23,19 @@ class ReplicationCommandsTest {
 
   @Test
   void laggingReplicaFailsOnlyWithTheCheckOption() {
-    var check = new String[] {"replication", "replicas", "--check"};
+    var check = new String[] {"replication", "status", "--check"};
     assertEquals(ExitCode.OK, cluster.run(check).code());
     cluster.admin().lag("n3");
     var result = cluster.run(check);
     assertEquals(ExitCode.UNHEALTHY, result.code(), result::toString);
     assertTrue(result.out().contains("n3       Lagging"), result::toString);
-    assertEquals(ExitCode.OK, cluster.run("replication", "replicas").code());
+    assertEquals(ExitCode.OK, cluster.run("replication", "status").code());
   }
 
   @Test
   void unreachableReplicaDoesNotCountAsConnected() {
     cluster.admin().disconnect("n2");
-    assertEquals(ExitCode.UNHEALTHY, cluster.run("replication", "replicas", "--check").code());
+    assertEquals(ExitCode.UNHEALTHY, cluster.run("replication", "status", "--check").code());
     var status = JsonDocument.of(cluster.run("replication", "status", "-o", "json").out());
     assertEquals("1", String.valueOf(status.get("summary.connected_replicas")));
   }
@@ -63,12 +63,11 @@ class ReplicationCommandsTest {
 
   @Test
   void jsonHasTheFieldsOfTheHttpApi() {
-    var replicas = JsonDocument.of(cluster.run("replication", "replicas", "-o", "json").out());
+    var replicas = JsonDocument.of(cluster.run("replication", "status", "-o", "json").out());
     assertEquals("n1", replicas.get("primary"));
     assertEquals("connected", replicas.get("replicas.0.replica_state"));
-    var stats = JsonDocument.of(cluster.run("replication", "stats", "-o", "json").out());
-    assertEquals(2L, stats.get("connected_replicas"));
-    assertTrue(cluster.run("replication", "stats").out().contains("bytes_sent"));
+    assertEquals(2L, replicas.get("summary.connected_replicas"));
+    assertTrue(cluster.run("replication", "status", "--stats").out().contains("bytes_sent"));
   }
 
   @Test
@@ -100,9 +99,9 @@ class ReplicationCommandsTest {
   @Test
   void aStandbyReceivesNoReads() {
     cluster.admin().makeStandby("n3");
-    var table = cluster.run("replication", "replicas").out();
+    var table = cluster.run("replication", "status").out();
     assertTrue(table.matches("(?s).*n2 +Connected +yes .*n3 +Connected +no .*"), table);
-    var json = JsonDocument.of(cluster.run("replication", "replicas", "-o", "json").out());
+    var json = JsonDocument.of(cluster.run("replication", "status", "-o", "json").out());
     assertEquals(0L, json.get("replicas.1.read_weight"));
     var status = cluster.run("status").out();
     assertTrue(status.contains("standbys: n2 (hot), n3 (warm)\n"), status);

@@ -218,7 +218,7 @@ public final class ReleaseBuilder {
   private void writeCompletion() throws IOException, InterruptedException {
     var directory = Files.createDirectories(tree.resolve("share/bash-completion/completions"));
     run(
-        java("-jar", "quorate.jar", "generate-completion")
+        java("-jar", "quorate.jar", "--completion")
             .redirectOutput(directory.resolve("quorate").toFile()));
   }
 

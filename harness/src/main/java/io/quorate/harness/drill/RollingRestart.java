@@ -165,7 +165,7 @@ public final class RollingRestart {
     var text = new StringBuilder();
     for (var node : cluster.stoppedNodes()) {
       text.append(
-          " %1$s is stopped; start it with `%2$s start %1$s`."
+          " %1$s is stopped; start it with `%2$s up %1$s`."
               .formatted(node.name(), CliCommandName.NAME));
     }
     return text.toString();

@@ -160,7 +160,7 @@ public final class LocalCluster {
             () ->
                 HarnessException.failed(
                     node.name()
-                        + " is not running; start it with `%s start ".formatted(CliCommandName.NAME)
+                        + " is not running; start it with `%s up ".formatted(CliCommandName.NAME)
                         + node.name()
                         + "`"));
   }
@@ -314,7 +314,7 @@ public final class LocalCluster {
   public void requireNotPaused(LocalNode node) {
     if (NodeProcess.find(node).filter(NodeProcess::isPaused).isPresent()) {
       throw HarnessException.failed(
-          "%1$s is paused; use `%2$s resume %1$s` to resume it"
+          "%1$s is paused; use `%2$s kill %1$s --signal CONT` to resume it"
               .formatted(node.name(), CliCommandName.NAME));
     }
   }

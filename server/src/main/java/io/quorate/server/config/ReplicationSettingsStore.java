@@ -149,9 +149,10 @@ public final class ReplicationSettingsStore {
   private static String howToChange(ReplicationRole role) {
     return switch (role) {
       case REPLICA, NONE ->
-          "To promote it, run `quorate switchover NODE`, or `quorate failover NODE` if the primary"
-              + " is down, or use POST /replication/promote";
-      case PRIMARY -> "Promote another node with `quorate switchover` or POST /replication/promote";
+          "To promote it, run `quorate leader step-down --to NODE`, or `quorate failover --to NODE`"
+              + " if the primary is down, or use POST /replication/promote";
+      case PRIMARY ->
+          "Promote another node with `quorate leader step-down` or POST /replication/promote";
       case WITNESS -> "A witness has no data; add a separate node as a replica";
     };
   }

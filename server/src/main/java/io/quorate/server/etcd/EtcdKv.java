@@ -116,7 +116,7 @@ final class EtcdKv {
             == (e.error().hasWrite() ? ErrorCode.TOO_LARGE : ErrorCode.RESULT_TOO_LARGE)) {
       throw RequestException.tooLarge(
           e.error().getMessage()
-              + "; `quorate kv scan` and `quorate kv delete-range` handle any number of keys");
+              + "; `quorate kv scan` and `quorate kv delete --end END` handle any number of keys");
     }
     return CompletableFuture.failedFuture(failure);
   }

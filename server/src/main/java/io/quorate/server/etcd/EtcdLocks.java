@@ -165,7 +165,7 @@ final class EtcdLocks {
     require(!key.isEmpty(), EtcdError.EMPTY_KEY.text());
     if (LockKeyFormat.matches(Bytes.copyOf(key))) {
       throw EtcdError.unsupported(
-          "this key belongs to a native lock; choose another name, or use `quorate lock`");
+          "this key belongs to a native lock; choose another name, or use `quorate lock run`");
     }
   }
 

@@ -147,7 +147,10 @@ public record MemberHealth(
     } else if (disk.isPresent()) {
       set(status, NodeState.DISK_STALLED, disk.get());
     } else if (replicator.isIsolated()) {
-      set(status, NodeState.ISOLATED, "requested with `quorate leader isolate`");
+      set(
+          status,
+          NodeState.ISOLATED,
+          "isolated by `quorate leader elect`; it rejoins automatically");
     } else if (!state.isOpen() && !member) {
       status.setState(NodeState.STARTING.label());
     } else if (fetcher.isFetching()) {

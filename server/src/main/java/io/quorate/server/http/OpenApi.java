@@ -55,8 +55,8 @@ final class OpenApi {
         .put("scheme", "bearer")
         .put(
             "description",
-            "a token from `quorate token create`; while access control is enabled, a request needs"
-                + " a token or a client certificate");
+            "a token from `quorate auth token create`; while access control is enabled, a request"
+                + " needs a token or a client certificate");
     return document;
   }
 

@@ -154,8 +154,8 @@ final class MirrorAdmin implements ClusterApi, AuthApi, NodeHandlers {
       authorizer.confirm(
           caller,
           CommandText.of(
-              "mirror",
-              "promote",
+              "recover",
+              "from-mirror",
               mirror.config().grpcAddress(),
               request.getAcceptLoss() ? "--accept-loss" : "",
               request.getForce() ? "--force" : ""));

@@ -228,7 +228,7 @@ final class NodeAdmin implements NodeHandlers {
   private static String commandOf(PromotionRequest request) {
     String acceptLoss = request.getAcceptLoss() ? " --accept-loss" : "";
     if (request.getRecovery()) {
-      return "recover apply" + acceptLoss;
+      return "recover quorum" + acceptLoss;
     }
     if (request.getBackupTerm() > 0) {
       return restoreCommand("REPOSITORY", request.getBackupIndex());
@@ -238,8 +238,7 @@ final class NodeAdmin implements NodeHandlers {
     }
     if (request.getMode().isEmpty()) {
       String node = request.getNode();
-      return CommandText.of(
-          "replication", "promote", node.isEmpty() ? "" : "--node", node, "--accept-loss");
+      return CommandText.of("failover", node.isEmpty() ? "" : "--to", node, "--accept-loss");
     }
     String quorum = request.getSyncQuorum() == 0 ? "" : " --sync-quorum " + request.getSyncQuorum();
     return CommandText.of("replication", "mode", request.getMode()) + quorum + acceptLoss;
@@ -260,7 +259,7 @@ final class NodeAdmin implements NodeHandlers {
           .orElseThrow(
               () ->
                   RequestException.refused(
-                      "%s is a member of the cluster, not a mirror; to make it the leader, use `quorate failover`, or `quorate recover` if the quorum is lost"
+                      "%s is a member of the cluster, not a mirror; to make it the leader, use `quorate leader step-down --to NODE`, or `quorate recover quorum` if the quorum is lost"
                           .formatted(profile.name())));
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -231,7 +231,7 @@ final class ResyncTask implements AutoCloseable {
     if (open.isLeaderWrong()) {
       throw RequestException.refused(
           "the leader's data is wrong and must not be copied; first make another node the leader:"
-              + " quorate switchover NODE");
+              + " quorate leader step-down --to NODE");
     }
     PeerAddress leader =
         cluster.getNodesList().stream()
@@ -250,12 +250,8 @@ final class ResyncTask implements AutoCloseable {
                 () -> RequestException.unavailable("no leader is known to copy the data from"));
     if (leader.id().equals(self)) {
       throw RequestException.refused(
-          "%s is the leader and cannot be resynced; first make another node the leader: %s"
-              .formatted(
-                  leader.name(),
-                  cluster.getMode().equals("consensus")
-                      ? "quorate leader step-down"
-                      : "quorate switchover"));
+          "%s is the leader and cannot be resynced; first make another node the leader: quorate leader step-down"
+              .formatted(leader.name()));
     }
     return leader;
   }

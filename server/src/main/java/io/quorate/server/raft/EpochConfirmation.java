@@ -41,7 +41,7 @@ public final class EpochConfirmation {
     }
     String name = membership.nameOf(self);
     return Optional.of(
-        "%s has restarted and is waiting for replicas to confirm that it is still the primary; no response from %s. Start the missing replicas. If you are sure that none of them was promoted, run `quorate replication promote --node %s --accept-loss`"
+        "%s has restarted and is waiting for replicas to confirm that it is still the primary; no response from %s. Start the missing replicas. If you are sure that none of them was promoted, run `quorate failover --to %s --accept-loss`"
             .formatted(name, membership.names(unresponsive), name));
   }
 

@@ -51,7 +51,7 @@ public final class RaftMemberSupervisor implements AutoCloseable {
   /** The advice that is appended to error messages about corrupt or inconsistent local state. */
   public static final String RESYNC_ADVICE =
       "This node has stopped serving requests. To replace its data with the leader's, run: quorate"
-          + " replication resync NODE";
+          + " node resync NODE";
 
   /** The {@link #stopReason} while the snapshot of a full sync is being installed. */
   public static final String FULL_SYNC = "this node is installing the snapshot of a full sync";

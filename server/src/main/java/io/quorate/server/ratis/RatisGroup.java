@@ -434,8 +434,8 @@ public final class RatisGroup implements Replicator, AutoCloseable {
               .formatted(
                   damage.get(),
                   commitPolicy().hasRecordedPrimary()
-                      ? "replication promote --dry-run"
-                      : "recover plan"));
+                      ? "failover --dry-run"
+                      : "recover quorum --dry-run"));
     }
     Leadership now = leadership();
     if (now.isLeader() || now.leader().isEmpty()) {

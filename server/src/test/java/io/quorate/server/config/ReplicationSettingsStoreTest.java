@@ -159,7 +159,8 @@ class ReplicationSettingsStoreTest {
     currentRole = Optional.of(ReplicationRole.REPLICA);
     assertTrue(
         assertRejected("{\"role\": \"master\"}").getFirst().contains("POST /replication/promote"));
-    assertTrue(assertRejected("{\"role\": \"master\"}").getFirst().contains("quorate switchover"));
+    assertTrue(
+        assertRejected("{\"role\": \"master\"}").getFirst().contains("quorate leader step-down"));
     configure("{\"role\": \"replica\", \"master_address\": \"127.0.0.1:9\"}");
   }
 }

@@ -108,8 +108,8 @@ public final class AuthAdmin implements AuthApi {
 
   private static String commandOf(AuthChange change) {
     return switch (change.getKindCase()) {
-      case DELETE_USER -> CommandText.of("user", "delete", change.getDeleteUser());
-      case REVOKE_TOKEN -> CommandText.of("token", "revoke", change.getRevokeToken());
+      case DELETE_USER -> CommandText.of("auth", "user", "delete", change.getDeleteUser());
+      case REVOKE_TOKEN -> CommandText.of("auth", "token", "revoke", change.getRevokeToken());
       default -> CommandText.UNKNOWN;
     };
   }

@@ -155,7 +155,7 @@ public final class ClusterAdmin implements ClusterApi {
     return completed(
         forwarder.onLeader(
             call,
-            CommandText.of("leader", "transfer", request.getTarget()),
+            CommandText.of("leader", "step-down", "--to", request.getTarget()),
             () -> transfer(request, call),
             address -> remote.transferLeadership(address, forwarded, call.deadline())));
   }
@@ -200,7 +200,7 @@ public final class ClusterAdmin implements ClusterApi {
     return completed(
         forwarder.onLeader(
             call,
-            "leader isolate",
+            "leader elect",
             () ->
                 isolation.isolate(
                     request, requestedBy, () -> status.cluster(deadline).join(), deadline),

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param trigger the event that started the election: bootstrap, timeout, process_exit, transfer,
  *     step_down, drain, stop, data_mismatch, remove, demote, witness, disk_full, disk_stalled,
- *     unhealthy, isolate, restart, lost_quorum, promotion or unknown
+ *     unhealthy, elect, restart, lost_quorum, promotion or unknown
  * @param kind the category of the root cause: process_exit, connection_lost, pause, gc, disk_stall,
  *     no_progress, requested, bootstrap, restarted or unknown
  * @param cause a one-sentence explanation for operators
@@ -158,8 +158,8 @@ record ElectionCause(String trigger, String kind, String cause) {
                   + membership.nameOf(intent.getTarget())
                   + requestedBy;
           case "step_down" -> formerName + " stepped down" + requestedBy;
-          case "isolate" ->
-              "%s was isolated from its peers for %d ms%s"
+          case "elect" ->
+              "%s was isolated from its peers for %d ms to cause an election%s"
                   .formatted(formerName, intent.getIsolationMs(), requestedBy);
           case "drain" -> formerName + " is being drained" + requestedBy;
           case "stop" -> formerName + " was stopped";

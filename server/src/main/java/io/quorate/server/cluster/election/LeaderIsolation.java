@@ -100,7 +100,7 @@ public final class LeaderIsolation {
     if (replicator.commitPolicy().hasPrimary()) {
       throw RequestException.refused(
           "this cluster has an appointed primary, so no election would replace it; use `quorate"
-              + " switchover`, or run `quorate replication auto-failover on` first");
+              + " leader step-down`, or run `quorate replication auto-failover on` first");
     }
     requireNone();
   }
@@ -149,7 +149,7 @@ public final class LeaderIsolation {
         LeadershipIntent.newBuilder()
             .setNodeId(replicator.self())
             .setTerm(term)
-            .setTrigger("isolate")
+            .setTrigger("elect")
             .setRequestedBy(requestedBy)
             // Without a target, the members would take this for a resignation.
             .setTarget(replicator.self())

@@ -133,7 +133,7 @@ public final class LeadershipTransfer {
 
   private String promotionAdvice() {
     return replicator.commitPolicy().hasPrimary()
-        ? "; to make a replica the primary, use `quorate switchover`"
+        ? "; to make a replica the primary, use `quorate leader step-down`"
         : "";
   }
 

@@ -55,7 +55,7 @@ public final class StepDownAnnouncements {
       long remainingMs = received.intent().getIsolationMs() - elapsedMs;
       if (remainingMs > 0 && stillApplies(received.intent(), replicator)) {
         throw RequestException.refused(
-            "%s is isolated by `quorate leader isolate` for another %d s; retry afterward"
+            "%s is isolated by `quorate leader elect` for another %d s; retry afterward"
                 .formatted(
                     replicator.membership().nameOf(received.intent().getNodeId()),
                     Math.ceilDiv(remainingMs, 1000)));

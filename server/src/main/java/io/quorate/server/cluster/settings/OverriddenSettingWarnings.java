@@ -119,7 +119,7 @@ public final class OverriddenSettingWarnings {
     EpochHistory history = replicator.origin().history();
     if (history != null && history.pendingMode() != null) {
       warnings.add(
-          "the cluster has a temporary primary because a promotion has not completed; run `quorate recover apply` to elect a leader in %s mode"
+          "the cluster has a temporary primary because a promotion has not completed; run `quorate recover quorum` to elect a leader in %s mode"
               .formatted(history.pendingMode()));
       return;
     }
@@ -166,11 +166,16 @@ public final class OverriddenSettingWarnings {
     if (!effective.getAutoFailover()
         && config.get(ReplicationSettings.ROLE) == ReplicationRole.PRIMARY
         && !primary) {
-      check(ReplicationSettings.ROLE, "primary", "replica", "switchover " + name(), warnings);
+      check(
+          ReplicationSettings.ROLE,
+          "primary",
+          "replica",
+          "leader step-down --to " + name(),
+          warnings);
     } else if (!effective.getAutoFailover()
         && config.get(ReplicationSettings.ROLE) == ReplicationRole.REPLICA
         && primary) {
-      check(ReplicationSettings.ROLE, "replica", "primary", "switchover NODE", warnings);
+      check(ReplicationSettings.ROLE, "replica", "primary", "leader step-down --to NODE", warnings);
     }
   }
 

@@ -100,7 +100,7 @@ public final class ConfigurationChecker {
   }
 
   private String describe(String member, ConfigurationAt own, ConfigurationAt reported) {
-    return "the Raft configuration of %1$s differs from that of the leader %2$s at log index %3$d, so they may disagree about the voters; run `quorate debug bundle` for a bug report. If no other member differs, run `quorate replication resync %1$s`; otherwise the leader may be wrong, so see \"Raft configuration mismatch\" in docs/runbooks/nodes.md"
+    return "the Raft configuration of %1$s differs from that of the leader %2$s at log index %3$d, so they may disagree about the voters; run `quorate debug bundle` for a bug report. If no other member differs, run `quorate node resync %1$s`; otherwise the leader may be wrong, so see \"Raft configuration mismatch\" in docs/runbooks/nodes.md"
         .formatted(
             replicator.membership().nameOf(member),
             replicator.membership().nameOf(replicator.self()),

@@ -273,16 +273,16 @@ public final class ConsistencyChecker implements AutoCloseable {
     ConsistencyVerdict.Builder builder = ConsistencyVerdict.newBuilder();
     if (majority.isEmpty() && !tally.allEqual()) {
       builder.setDispute(
-          "data differs between nodes since log index %d or earlier: %s; no majority agrees on which copy is correct. To replace the copy that you consider wrong: quorate replication resync NODE"
+          "data differs between nodes since log index %d or earlier: %s; no majority agrees on which copy is correct. To replace the copy that you consider wrong: quorate node resync NODE"
               .formatted(own.index(), tally.describeGroups(membership::nameOf)));
     } else if (majority.isPresent() && !majority.get().equals(own.root())) {
       builder.setDispute(
-          "since log index %d or earlier, the data of the leader %s differs from the majority's, and there is no automatic failover to another node. Make another node the leader (quorate switchover), then replace the copy: quorate replication resync %2$s"
+          "since log index %d or earlier, the data of the leader %s differs from the majority's, and there is no automatic failover to another node. Make another node the leader (quorate leader step-down), then replace the copy: quorate node resync %2$s"
               .formatted(own.index(), membership.nameOf(replicator.self())));
       builder.setLeaderDivergent(true);
     } else if (!tally.allEqual() && !canHalt) {
       builder.setDispute(
-          "data differs between nodes since log index %d or earlier: %s. Nodes with wrong data keep running, because the remaining voters would not be a majority. To replace a wrong copy: quorate replication resync NODE"
+          "data differs between nodes since log index %d or earlier: %s. Nodes with wrong data keep running, because the remaining voters would not be a majority. To replace a wrong copy: quorate node resync NODE"
               .formatted(own.index(), tally.describeGroups(membership::nameOf)));
     }
     // If no majority agrees yet, the result may still change, because the members' digests arrive

@@ -445,12 +445,12 @@ final class StateComparison {
     String notHalted =
         canHalt ? "" : String.join(", ", names(requested.stream().filter(this::isWrong)));
     if (!notHalted.isEmpty()) {
-      return "the data of %s is wrong (see quorate scrub --last). The node keeps running, because the remaining voters would not be a majority. If it is the leader, first make another node the leader (quorate switchover); then replace the copy: quorate replication resync NODE"
+      return "the data of %s is wrong (see quorate scrub --last). The node keeps running, because the remaining voters would not be a majority. If it is the leader, first make another node the leader (quorate leader step-down); then replace the copy: quorate node resync NODE"
           .formatted(notHalted);
     }
     return disputed.records() == 0
         ? ""
-        : "data differs between nodes at log index %d: %s (%s); no majority agrees on which copy is correct. To replace the copy that you consider wrong: quorate replication resync NODE"
+        : "data differs between nodes at log index %d: %s (%s); no majority agrees on which copy is correct. To replace the copy that you consider wrong: quorate node resync NODE"
             .formatted(report.getIndex(), disputedBy, disputed);
   }
 }

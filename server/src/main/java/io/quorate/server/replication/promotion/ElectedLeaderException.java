@@ -11,8 +11,8 @@ public final class ElectedLeaderException extends RequestException {
   ElectedLeaderException(String target) {
     super(
         refused(
-                "this cluster elects its leader and already has one; use `quorate leader transfer`"
-                    + " to change it")
+                "this cluster elects its leader and already has one; use `quorate leader step-down"
+                    + " --to NODE` to change it")
             .error());
     this.target = target;
   }

@@ -36,7 +36,7 @@ public final class PromotionCoordinator {
    */
   public static final String WITNESS_ADVICE =
       "If no node with data can still fetch the witness's log, stop the witness and run `quorate"
-          + " recover apply --accept-loss`; writes that exist only in its log will be lost";
+          + " recover quorum --accept-loss`; writes that exist only in its log will be lost";
 
   /**
    * The maximum time for which other nodes reject promotion requests because this node is already
@@ -131,7 +131,7 @@ public final class PromotionCoordinator {
                 "the primary %s has not contacted this node; check that it is running and can reach this node's Raft port, or run `quorate %s` if it is lost"
                     .formatted(
                         states.name(states.leader()),
-                        states.usesElections() ? "recover apply" : "failover"));
+                        states.usesElections() ? "recover quorum" : "failover"));
           }
           // A request without a target would replace a leader that has responded in the meantime.
           String target = leader.isEmpty() ? reachableLeader(states) : leader;
@@ -165,7 +165,7 @@ public final class PromotionCoordinator {
       // The operator expects a fixed primary, but this promotion would end with an election.
       throw RequestException.refused(
           "the cluster has a temporary primary because a promotion has not completed; run `quorate"
-              + " recover apply` first");
+              + " recover quorum` first");
     }
     if (!request.getMode().isEmpty()) {
       return ReplicationModeChange.run(

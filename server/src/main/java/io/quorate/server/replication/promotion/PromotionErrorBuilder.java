@@ -76,9 +76,7 @@ final class PromotionErrorBuilder {
     return ". The members will resume automatically once %s can be reached. Otherwise, stop the unreachable members permanently and run `quorate %s --accept-loss`"
         .formatted(
             states.names(states.unresponsive()),
-            states.usesElections()
-                ? "recover apply"
-                : "replication promote --node " + states.best().getName());
+            states.usesElections() ? "recover quorum" : "failover --to " + states.best().getName());
   }
 
   private static RequestException unknown(String message) {

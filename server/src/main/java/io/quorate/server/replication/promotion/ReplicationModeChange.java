@@ -112,7 +112,7 @@ record ReplicationModeChange(String mode, int syncQuorum) {
             .count();
     if (available < required) {
       throw RequestException.refused(
-          "mode %s needs %d reachable, up-to-date %s with data, but the cluster has %d; see `quorate replication replicas`"
+          "mode %s needs %d reachable, up-to-date %s with data, but the cluster has %d; see `quorate replication status`"
               .formatted(mode, required, required == 1 ? "replica" : "replicas", available));
     }
   }

@@ -548,7 +548,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   public void requireNoMirrorData() {
     if (enteredGroup().isEmpty() && Files.exists(mirrorRecord())) {
       throw StartupException.misconfigured(
-          "data directory %s belongs to a mirror, but neither mirror.upstreams nor mirror.repository is set; restore that setting, or give the member an empty node.data_dir. To make a new cluster from a mirror, run `quorate mirror promote`"
+          "data directory %s belongs to a mirror, but neither mirror.upstreams nor mirror.repository is set; restore that setting, or give the member an empty node.data_dir. To make a new cluster from a mirror, run `quorate recover from-mirror`"
               .formatted(root));
     }
   }

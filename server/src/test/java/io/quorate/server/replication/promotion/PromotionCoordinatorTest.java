@@ -180,7 +180,7 @@ class PromotionCoordinatorTest {
       var request = request(LeaderSelection.SAME).setMode(mode).build();
       assertFails(
           ErrorCode.REFUSED,
-          "quorate recover apply",
+          "quorate recover quorum",
           () -> members.get(2).coordinator.promote(request));
       assertEquals(2, members.get(2).group.epoch());
     }
@@ -329,7 +329,7 @@ class PromotionCoordinatorTest {
     try (var members = new FakeMembers(directory, 2, "async")) {
       var n1 = members.get(1);
       n1.onSeal = () -> members.get(2).up = false;
-      String advice = "quorate replication promote --node n1 --accept-loss";
+      String advice = "quorate failover --to n1 --accept-loss";
       Error error = assertFails(ErrorCode.UNAVAILABLE, advice, () -> n1.promote("n2", false));
       assertEquals(Outcome.UNKNOWN, error.getOutcome());
       assertContains("no reachable member is accepting writes", error.getMessage());

@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
-    name = "elect",
+    name = "campaign",
     description = {
       "Campaigns in an application's leader election, or observes it.",
       "Waits until elected, prints the leadership, and resigns when interrupted. Exits with code 4"
@@ -23,10 +23,10 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "Examples:",
-      "  quorate elect elections/scheduler host-1:8080",
-      "  quorate elect elections/scheduler --listen"
+      "  quorate lock campaign elections/scheduler host-1:8080",
+      "  quorate lock campaign elections/scheduler --listen"
     })
-public final class ElectCommand extends LockHoldingCommand {
+final class LockCampaignCommand extends LockHoldingCommand {
   @Parameters(index = "0", paramLabel = "NAME", description = "Name of the election.")
   private String name = "";
 

@@ -1,4 +1,4 @@
-package io.quorate.cli.data;
+package io.quorate.cli.cluster;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandFailure;
@@ -20,8 +20,8 @@ import picocli.CommandLine.Parameters;
       "The node keeps serving requests. The command waits for up to an hour, or for --timeout, and"
           + " the compaction continues if it is interrupted."
     },
-    footer = {"", "Example:", "  quorate compact n1"})
-public final class CompactCommand extends ClientCommand {
+    footer = {"", "Example:", "  quorate node compact n1"})
+final class NodeCompactCommand extends ClientCommand {
   @Parameters(paramLabel = "NODE", description = "Name of the node.")
   private String node = "";
 

@@ -16,10 +16,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 @Command(
-    name = "locks",
+    name = "list",
     description = "Lists locks and elections with their holders and waiters.",
-    footer = {"", "Examples:", "  quorate locks", "  quorate locks jobs/ -o json"})
-public final class LocksCommand extends ClientCommand {
+    footer = {"", "Examples:", "  quorate lock list", "  quorate lock list jobs/ -o json"})
+public final class LockListCommand extends ClientCommand {
   @Parameters(
       arity = "0..1",
       paramLabel = "PREFIX",

@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
-    name = "promote",
+    name = "from-mirror",
     description = {
       "Turns a mirror into a new cluster, for disaster recovery.",
       "Shows the recovery point first. Writes that the mirror has not received are lost, and"
@@ -35,10 +35,10 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "Examples:",
-      "  quorate mirror promote dr1.example.com:7400 --dry-run",
-      "  quorate mirror promote m1 --accept-loss"
+      "  quorate recover from-mirror dr1.example.com:7400 --dry-run",
+      "  quorate recover from-mirror m1 --accept-loss"
     })
-final class MirrorPromoteCommand extends Subcommand {
+public final class RecoverFromMirrorCommand extends Subcommand {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(10);
   private static final Duration STARTUP_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
@@ -153,7 +153,7 @@ final class MirrorPromoteCommand extends Subcommand {
         .orElseThrow(
             () ->
                 usage(
-                    "no mirror is named %s; see `%s mirror list`, or specify its address"
+                    "no mirror is named %s; see `%s status`, or specify its address"
                         .formatted(mirror, CliCommandName.NAME)))
         .address();
   }

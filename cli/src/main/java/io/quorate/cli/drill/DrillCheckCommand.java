@@ -1,4 +1,4 @@
-package io.quorate.cli.history;
+package io.quorate.cli.drill;
 
 import io.quorate.checker.CheckResult;
 import io.quorate.checker.Checker;
@@ -23,25 +23,25 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * Implements {@code quorate history check}, which checks a recorded history of client operations
- * for consistency violations.
+ * Implements {@code quorate drill check}, which checks a recorded history of client operations for
+ * consistency violations.
  */
 @Command(
     name = "check",
     description = {
-      "Checks a recorded history for consistency violations: linearizability, session guarantees,",
-      "bounded staleness, counters, bank totals, list-append transactions, locks, scans and"
-          + " watches.",
+      "Checks a recorded history of a drill or an application for consistency violations.",
+      "Covers linearizability, session guarantees, bounded staleness, counters, bank totals,"
+          + " list-append transactions, locks, scans and watches.",
       "Multiple files are merged into one history; their timestamps must come from the same clock.",
       "Exit codes: 0 valid; 1 violation found; 2 malformed history; 4 result unknown."
     },
     footer = {
       "",
       "Examples:",
-      "  quorate history check history.jsonl",
-      "  gunzip -c history.jsonl.gz | quorate history check -o json -"
+      "  quorate drill check history.jsonl",
+      "  gunzip -c history.jsonl.gz | quorate drill check -o json -"
     })
-final class HistoryCheckCommand extends Subcommand {
+final class DrillCheckCommand extends Subcommand {
   @Parameters(
       arity = "1..*",
       paramLabel = "FILE",
@@ -103,7 +103,7 @@ final class HistoryCheckCommand extends Subcommand {
     return Json.fields()
         .add("linearizable", violations.isEmpty() && unknowns.isEmpty())
         .add("operations", (long) history.operations().size())
-        .add("violations", violations.stream().map(HistoryCheckCommand::json).toList())
+        .add("violations", violations.stream().map(DrillCheckCommand::json).toList())
         .add("unknown", unknowns)
         .add(
             "checks",
@@ -124,7 +124,7 @@ final class HistoryCheckCommand extends Subcommand {
         .add("kind", violation.kind())
         .add("key", violation.key())
         .add("explanation", violation.explanation())
-        .add("operations", violation.operations().stream().map(HistoryCheckCommand::json).toList());
+        .add("operations", violation.operations().stream().map(DrillCheckCommand::json).toList());
   }
 
   private static Json.Fields json(Operation operation) {

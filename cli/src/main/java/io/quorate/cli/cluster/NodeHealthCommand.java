@@ -21,8 +21,8 @@ import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 
 /**
- * Implements {@code quorate health} with the gRPC health service. It does not use the client, which
- * would fail over to another node.
+ * Implements {@code quorate node health} with the gRPC health service. It does not use the client,
+ * which would fail over to another node.
  */
 @Command(
     name = "health",
@@ -33,8 +33,8 @@ import picocli.CommandLine.Command;
           + " Unlike other commands, it checks every address in --endpoints (default:"
           + " 127.0.0.1:7400). To check the whole cluster, use `quorate status --check`."
     },
-    footer = {"", "Example:", "  quorate health --endpoints n1:7400 --cacert ca.pem"})
-public final class HealthCommand extends Subcommand {
+    footer = {"", "Example:", "  quorate node health --endpoints n1:7400 --cacert ca.pem"})
+final class NodeHealthCommand extends Subcommand {
   @Override
   public Integer call() {
     var addresses = endpoints().stream().map(this::parse).toList();

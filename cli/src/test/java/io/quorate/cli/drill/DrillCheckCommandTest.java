@@ -1,4 +1,4 @@
-package io.quorate.cli.history;
+package io.quorate.cli.drill;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -13,7 +13,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class HistoryCheckCommandTest {
+class DrillCheckCommandTest {
   private static final String VALID =
       """
       {"process":0,"type":"invoke","f":"write","key":"a","value":1,"time":1}
@@ -26,7 +26,7 @@ class HistoryCheckCommandTest {
 
   private static CliResult check(String history, String... args) {
     var all = new String[args.length + 3];
-    all[0] = "history";
+    all[0] = "drill";
     all[1] = "check";
     all[2] = "-";
     System.arraycopy(args, 0, all, 3, args.length);
@@ -84,8 +84,8 @@ class HistoryCheckCommandTest {
     var lines = STALE.lines().toList();
     var writes = Files.write(directory.resolve("writes"), lines.subList(0, 2)).toString();
     var reads = Files.write(directory.resolve("reads"), lines.subList(2, 4)).toString();
-    assertEquals(ExitCode.OK, CliResult.of("history", "check", reads).code());
-    var both = CliResult.of("history", "check", writes, reads);
+    assertEquals(ExitCode.OK, CliResult.of("drill", "check", reads).code());
+    var both = CliResult.of("drill", "check", writes, reads);
     assertEquals(ExitCode.FAILED, both.code(), both::toString);
   }
 
