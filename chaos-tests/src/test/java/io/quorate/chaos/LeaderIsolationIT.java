@@ -78,11 +78,8 @@ class LeaderIsolationIT {
     var old = cluster.leader();
     var follower = cluster.followers().getFirst();
     var admin = cluster.client().admin();
-    var request =
-        IsolateLeaderRequest.newBuilder()
-            .setRequestedBy("alice")
-            .setTerm(old.status().raft().term())
-            .build();
+    var request = IsolateLeaderRequest.newBuilder().setTerm(old.status().raft().term()).build();
+
     try (var load = BackgroundWriters.start(cluster.client(), 2)) {
       load.awaitAcknowledged(20);
       var start = System.nanoTime();
@@ -107,10 +104,10 @@ class LeaderIsolationIT {
       var election = admin.elections(1).getFirst();
       assertEquals(term, election.term());
       assertEquals("elect", election.trigger());
-      assertEquals(
+      var cause =
           old.name()
-              + " was isolated from its peers for 5000 ms to cause an election, requested by alice",
-          election.cause());
+              + " was isolated from its peers for 5000 ms to cause an election, requested by ";
+      assertTrue(election.cause().matches(cause + "grpc-java\\S* at [0-9.]+"), election::cause);
       assertTrue(election.timing().detected().orElseThrow().toMillis() >= 600, election::toString);
     }
     assertFails("the request is for the leader of", () -> stub(follower).isolateLeader(request));

@@ -16,29 +16,37 @@ import io.quorate.proto.v1.AddNodeRequest;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Difference;
+import io.quorate.proto.v1.DrainNodeRequest;
 import io.quorate.proto.v1.Election;
 import io.quorate.proto.v1.ElectionList;
 import io.quorate.proto.v1.ElectionsRequest;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.GetScrubRequest;
 import io.quorate.proto.v1.IsolateLeaderReply;
 import io.quorate.proto.v1.IsolateLeaderRequest;
 import io.quorate.proto.v1.LeaderChange;
+import io.quorate.proto.v1.LocalStatusRequest;
 import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.MirrorStatus;
-import io.quorate.proto.v1.NodeRequest;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.OkToStopReply;
+import io.quorate.proto.v1.OkToStopRequest;
 import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.PromoteReplicaRequest;
 import io.quorate.proto.v1.PromotionReply;
-import io.quorate.proto.v1.PromotionRequest;
+import io.quorate.proto.v1.RecoverClusterRequest;
+import io.quorate.proto.v1.RemoveNodeRequest;
 import io.quorate.proto.v1.ReplicationConfigured;
 import io.quorate.proto.v1.ReplicationSettings;
 import io.quorate.proto.v1.ScrubReport;
-import io.quorate.proto.v1.ScrubRequest;
+import io.quorate.proto.v1.SetAutoFailoverRequest;
+import io.quorate.proto.v1.SetReplicationModeRequest;
+import io.quorate.proto.v1.StartScrubRequest;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.StepDownRequest;
 import io.quorate.proto.v1.TransferRequest;
+import io.quorate.proto.v1.UndrainNodeRequest;
 import io.quorate.status.ClusterStatusSummarizer;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,6 +59,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
   private static final Context.Key<String> SERVER = Context.key("server");
+  private static final Context.Key<String> CLIENT = Context.key("client");
 
   private final FakeCluster cluster;
   private String isolated = "";
@@ -102,8 +111,10 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
           @Override
           public <Q, A> ServerCall.Listener<Q> interceptCall(
               ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+            String client =
+                headers.get(Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER));
             return Contexts.interceptCall(
-                Context.current().withValue(SERVER, node), call, headers, next);
+                Context.current().withValues(SERVER, node, CLIENT, client), call, headers, next);
           }
         });
   }
@@ -247,7 +258,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
   }
 
   @Override
-  public void localStatus(StatusRequest request, StreamObserver<NodeStatus> reply) {
+  public void localStatus(LocalStatusRequest request, StreamObserver<NodeStatus> reply) {
     respond(reply, NodeStatus.newBuilder().setId(SERVER.get()).build());
   }
 
@@ -313,12 +324,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
             .setNode("n4")
             .addVoters("n1")
             .addLearners("n4")
-            .setMessage(
-                request.getRole()
-                    + " at "
-                    + request.getAddress()
-                    + " by "
-                    + request.getRequestedBy())
+            .setMessage(request.getRole() + " at " + request.getAddress() + " by " + CLIENT.get())
             .build());
   }
 
@@ -327,24 +333,34 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
     ignoresDrains = true;
   }
 
-  /** Returns the timeout of the last drain or undrain request. */
+  /** Returns the time that the last drain or undrain request had left when it arrived. */
   public long drainTimeoutMs() {
     return drainTimeoutMs;
   }
 
   @Override
-  public void drainNode(NodeRequest request, StreamObserver<MembershipReply> reply) {
-    drainTimeoutMs = request.getTimeoutMs();
+  public void drainNode(DrainNodeRequest request, StreamObserver<MembershipReply> reply) {
+    setDrained(request.getNode(), "drained by ", reply);
+  }
+
+  @Override
+  public void undrainNode(UndrainNodeRequest request, StreamObserver<MembershipReply> reply) {
+    setDrained("", "undrained by ", reply);
+  }
+
+  private void setDrained(String node, String result, StreamObserver<MembershipReply> reply) {
+    drainTimeoutMs =
+        Objects.requireNonNull(Context.current().getDeadline())
+            .timeRemaining(TimeUnit.MILLISECONDS);
     if (ignoresDrains) return;
-    drained = request.getUndo() ? "" : request.getNode();
-    var message = (request.getUndo() ? "undrained by " : "drained by ") + request.getRequestedBy();
-    respond(reply, MembershipReply.newBuilder().setMessage(message).build());
+    drained = node;
+    respond(reply, MembershipReply.newBuilder().setMessage(result + CLIENT.get()).build());
   }
 
   /** Promotes a replica. The promotion may lose writes if the old primary is unreachable. */
   @Override
   public synchronized void promoteReplica(
-      PromotionRequest request, StreamObserver<PromotionReply> reply) {
+      PromoteReplicaRequest request, StreamObserver<PromotionReply> reply) {
     recordPromotionDeadline();
     var lossy = leader.isEmpty() || leader.equals(isolated);
     var plan = lossy ? "Writes may be lost" : "No writes will be lost";
@@ -364,7 +380,20 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
   }
 
   @Override
-  public void setReplicationMode(PromotionRequest request, StreamObserver<PromotionReply> reply) {
+  public void recoverCluster(RecoverClusterRequest request, StreamObserver<PromotionReply> reply) {
+    var promotion = PromoteReplicaRequest.newBuilder().setAcceptLoss(request.getAcceptLoss());
+    promoteReplica(promotion.setDryRun(request.getDryRun()).build(), reply);
+  }
+
+  @Override
+  public void setAutoFailover(
+      SetAutoFailoverRequest request, StreamObserver<PromotionReply> reply) {
+    promoteReplica(PromoteReplicaRequest.getDefaultInstance(), reply);
+  }
+
+  @Override
+  public void setReplicationMode(
+      SetReplicationModeRequest request, StreamObserver<PromotionReply> reply) {
     recordPromotionDeadline();
     respond(reply, PromotionReply.newBuilder().setMessage("mode " + request.getMode()).build());
   }
@@ -380,7 +409,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
   }
 
   @Override
-  public void removeNode(NodeRequest request, StreamObserver<MembershipReply> reply) {
+  public void removeNode(RemoveNodeRequest request, StreamObserver<MembershipReply> reply) {
     if (!request.getForce()) {
       reject(reply, ErrorCode.REFUSED, "removing " + request.getNode() + " leaves no quorum");
       return;
@@ -389,7 +418,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
   }
 
   @Override
-  public synchronized void okToStop(NodeRequest request, StreamObserver<OkToStopReply> reply) {
+  public synchronized void okToStop(OkToStopRequest request, StreamObserver<OkToStopReply> reply) {
     var ok = request.getNode().equals("n3") && okToStopRejections-- <= 0;
     respond(
         reply,
@@ -422,16 +451,17 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
             Status.FAILED_PRECONDITION.withDescription(error.getMessage()), error));
   }
 
+  @Override
+  public void startScrub(StartScrubRequest request, StreamObserver<ScrubReport> reply) {
+    respond(reply, ScrubReport.newBuilder().setResult("running").build());
+  }
+
   /**
    * Returns a fixed result for a scrub (a comparison of the nodes' data), in which one key is
    * missing on node n2.
    */
   @Override
-  public void scrub(ScrubRequest request, StreamObserver<ScrubReport> reply) {
-    if (request.getStart()) {
-      respond(reply, ScrubReport.newBuilder().setResult("running").build());
-      return;
-    }
+  public void getScrub(GetScrubRequest request, StreamObserver<ScrubReport> reply) {
     var difference =
         Difference.newBuilder()
             .setKind("key")

@@ -18,11 +18,13 @@ import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.LeaderChange;
+import io.quorate.proto.v1.LocalStatusRequest;
 import io.quorate.proto.v1.MembershipReply;
-import io.quorate.proto.v1.NodeRequest;
 import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.PromoteReplicaRequest;
 import io.quorate.proto.v1.PromotionReply;
-import io.quorate.proto.v1.PromotionRequest;
+import io.quorate.proto.v1.RecoverClusterRequest;
+import io.quorate.proto.v1.RemoveNodeRequest;
 import io.quorate.proto.v1.Reply;
 import io.quorate.proto.v1.Request;
 import io.quorate.proto.v1.ServerFrame;
@@ -410,7 +412,7 @@ final class FakeNode {
   private final class ClusterService extends ClusterGrpc.ClusterImplBase {
     /** Removes this node from the topology immediately, and responds 500 ms later. */
     @Override
-    public void removeNode(NodeRequest request, StreamObserver<MembershipReply> out) {
+    public void removeNode(RemoveNodeRequest request, StreamObserver<MembershipReply> out) {
       cluster.remove(FakeNode.this);
       var unused =
           scheduler.schedule(
@@ -430,13 +432,19 @@ final class FakeNode {
     }
 
     @Override
-    public void promoteReplica(PromotionRequest request, StreamObserver<PromotionReply> out) {
+    public void promoteReplica(PromoteReplicaRequest request, StreamObserver<PromotionReply> out) {
       if (cluster.isMirror(FakeNode.this)) {
         out.onError(FakeCluster.failure(Error.newBuilder().setCode(ErrorCode.REFUSED).build()));
         return;
       }
       out.onNext(PromotionReply.newBuilder().setTo(name).setDone(!request.getDryRun()).build());
       out.onCompleted();
+    }
+
+    @Override
+    public void recoverCluster(RecoverClusterRequest request, StreamObserver<PromotionReply> out) {
+      promoteReplica(
+          PromoteReplicaRequest.newBuilder().setDryRun(request.getDryRun()).build(), out);
     }
 
     @Override
@@ -448,7 +456,7 @@ final class FakeNode {
     }
 
     @Override
-    public void localStatus(StatusRequest request, StreamObserver<NodeStatus> out) {
+    public void localStatus(LocalStatusRequest request, StreamObserver<NodeStatus> out) {
       if (!frozen) {
         var status = NodeStatus.newBuilder().setId(name).setAddress(address());
         if (cluster.isMirror(FakeNode.this)) {

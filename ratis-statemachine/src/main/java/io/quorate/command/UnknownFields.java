@@ -12,7 +12,7 @@ import java.util.List;
  * Removes the protobuf fields that this version does not know from a client's operation. They must
  * never reach the log, because nodes of different versions would interpret the entry differently.
  */
-final class UnknownFields {
+public final class UnknownFields {
   private UnknownFields() {}
 
   /** Returns whether an operation that {@link OperationValidator} has normalized has any. */
@@ -30,7 +30,8 @@ final class UnknownFields {
     return kind != null && existInMessage((Message) operation.getField(kind));
   }
 
-  private static boolean existInMessage(Message message) {
+  /** Returns whether a message, or any message that it contains, has unknown fields. */
+  public static boolean existInMessage(Message message) {
     if (message instanceof Operation step) {
       return existIn(step);
     }

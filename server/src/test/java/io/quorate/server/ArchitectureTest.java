@@ -45,7 +45,7 @@ class ArchitectureTest {
           List.of("ratis", "request"),
           List.of("cluster", "replication"),
           List.of("health", "shipping"),
-          List.of("backup"),
+          List.of("backup", "admin"),
           List.of("grpc", "http", "etcd"),
           List.of("warmup"),
           List.of("node"),
@@ -114,6 +114,7 @@ class ArchitectureTest {
         .that()
         .resideOutsideOfPackages(
             "io.quorate.net..",
+            "io.quorate.server.admin..",
             "io.quorate.server.grpc..",
             "io.quorate.server.rpc..",
             "io.quorate.server.peer..",

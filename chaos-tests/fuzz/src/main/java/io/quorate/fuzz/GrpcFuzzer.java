@@ -60,7 +60,11 @@ public final class GrpcFuzzer {
   private static final Set<MethodDescriptor<?, ?>> DESTRUCTIVE =
       Set.of(
           ClusterGrpc.getAddNodeMethod(),
-          ClusterGrpc.getResyncMethod(),
+          ClusterGrpc.getStartResyncMethod(),
+          ClusterGrpc.getStageBackupMethod(),
+          ClusterGrpc.getSetAutoFailoverMethod(),
+          ClusterGrpc.getRecoverClusterMethod(),
+          ClusterGrpc.getRestoreClusterMethod(),
           ClusterGrpc.getPromoteReplicaMethod(),
           ClusterGrpc.getSetReplicationModeMethod());
 

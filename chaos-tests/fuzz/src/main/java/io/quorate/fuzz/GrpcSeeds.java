@@ -155,17 +155,17 @@ final class GrpcSeeds {
     seeds.put(KvGrpc.getWriteMethod(), writes);
     seeds.put(KvGrpc.getReadMethod(), expand("%s", READS));
     seeds.put(AuthGrpc.getWhoAmIMethod(), List.of(""));
-    seeds.put(AuthGrpc.getGetPolicyMethod(), List.of("timeout_ms: 200"));
+    seeds.put(AuthGrpc.getGetPolicyMethod(), List.of(""));
     seeds.put(AuthGrpc.getChangePolicyMethod(), expand("change {%s}", POLICY_CHANGES));
-    seeds.put(ClusterGrpc.getStatusMethod(), List.of("timeout_ms: 200"));
+    seeds.put(ClusterGrpc.getStatusMethod(), List.of(""));
     seeds.put(ClusterGrpc.getLocalStatusMethod(), List.of(""));
     seeds.put(ClusterGrpc.getElectionsMethod(), List.of("limit: 1"));
     seeds.put(ClusterGrpc.getTopMethod(), List.of("limit: 1"));
     seeds.put(ClusterGrpc.getClientsMethod(), List.of("limit: 1"));
     seeds.put(ClusterGrpc.getWatchesMethod(), List.of("limit: 1"));
     seeds.put(ClusterGrpc.getOkToStopMethod(), List.of("node: 'n1'"));
-    seeds.put(ClusterGrpc.getRollbacksMethod(), List.of("", "name: 'a' from: 1"));
-    seeds.put(ClusterGrpc.getScrubMethod(), List.of("", "start: true node: 'n1'"));
+    seeds.put(ClusterGrpc.getReadRollbackMethod(), List.of("name: 'a' from: 1"));
+    seeds.put(ClusterGrpc.getStartScrubMethod(), List.of("node: 'n1'"));
     seeds.put(WatchGrpc.getWatchMethod(), expand("%s", WATCHES));
     seeds.put(
         LockGrpc.getAcquireMethod(),

@@ -9,13 +9,13 @@ import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.Get;
 import io.quorate.proto.v1.KvGrpc;
+import io.quorate.proto.v1.LocalStatusRequest;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ResponseHeader;
-import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import java.time.Duration;
@@ -60,7 +60,7 @@ public final class SingleNodeClient implements AutoCloseable {
   public NodeStatus status(Duration timeout) {
     return ClusterGrpc.newBlockingStub(channel)
         .withDeadlineAfter(timeout)
-        .localStatus(StatusRequest.getDefaultInstance());
+        .localStatus(LocalStatusRequest.getDefaultInstance());
   }
 
   private ReadResult get(String key, ReadOptions options, Duration timeout) {

@@ -7,8 +7,8 @@ import io.grpc.ChannelCredentials;
 import io.grpc.Grpc;
 import io.grpc.StatusRuntimeException;
 import io.quorate.proto.v1.ClusterGrpc;
+import io.quorate.proto.v1.LocalStatusRequest;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.proto.v1.StatusRequest;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.storage.datadir.GroupDirectory;
 import io.quorate.status.NodeRole;
@@ -58,7 +58,7 @@ public record NodeProbe(String name, Path dataDirectory, Supplier<Optional<NodeS
       return Optional.of(
           ClusterGrpc.newBlockingStub(channel)
               .withDeadlineAfter(STATUS_TIMEOUT)
-              .localStatus(StatusRequest.getDefaultInstance()));
+              .localStatus(LocalStatusRequest.getDefaultInstance()));
     } catch (StatusRuntimeException e) {
       return Optional.empty();
     } finally {

@@ -22,11 +22,11 @@ import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.LockGrpc;
-import io.quorate.proto.v1.NodeRequest;
 import io.quorate.proto.v1.OpenSnapshotRequest;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.RemoveNodeRequest;
 import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.proto.v1.WriteRequest;
 import java.io.IOException;
@@ -117,7 +117,7 @@ class GrpcApiIT {
     failure(Status.Code.NOT_FOUND, () -> KvGrpc.newBlockingStub(channel).read(scan));
     var lock = TextFormat.parse("name: 'l' lease_id: 9", AcquireLockRequest.class);
     failure(Status.Code.NOT_FOUND, () -> LockGrpc.newBlockingStub(channel).acquire(lock));
-    var node = NodeRequest.newBuilder().setNode("é".repeat(9_000)).build();
+    var node = RemoveNodeRequest.newBuilder().setNode("é".repeat(9_000)).build();
     failure(Status.Code.NOT_FOUND, () -> ClusterGrpc.newBlockingStub(channel).removeNode(node));
   }
 

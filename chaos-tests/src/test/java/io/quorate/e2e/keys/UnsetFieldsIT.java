@@ -15,11 +15,15 @@ import io.quorate.proto.v1.AuthGrpc;
 import io.quorate.proto.v1.ChangePolicyRequest;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.KvGrpc;
-import io.quorate.proto.v1.NodeRequest;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.OperationResult;
-import io.quorate.proto.v1.PromotionRequest;
-import io.quorate.proto.v1.ResyncRequest;
+import io.quorate.proto.v1.PromoteReplicaRequest;
+import io.quorate.proto.v1.RemoveNodeRequest;
+import io.quorate.proto.v1.RestoreClusterRequest;
+import io.quorate.proto.v1.SetAutoFailoverRequest;
+import io.quorate.proto.v1.SetReplicationModeRequest;
+import io.quorate.proto.v1.StageBackupRequest;
+import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import org.junit.jupiter.api.BeforeEach;
@@ -98,27 +102,39 @@ class UnsetFieldsIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"backup: 'b'", "target_term: 1", "target_index: 1"})
+  @ValueSource(strings = {"backup: 'b'", "term: 1", "index: 1"})
   void aBackupWithoutARepositoryDoesNotStartAResync(String field) {
-    var request = parse("start: true " + field, ResyncRequest.class);
-    assertInvalid("repository", () -> ClusterGrpc.newBlockingStub(channel).resync(request));
+    var request = parse(field, StageBackupRequest.class);
+    assertInvalid("repository", () -> ClusterGrpc.newBlockingStub(channel).stageBackup(request));
   }
 
   @Test
   void aRestoreWithoutATermDoesNotStartAPromotion() {
-    var request = parse("backup_index: 1 accept_loss: true", PromotionRequest.class);
-    assertInvalid(
-        "backup_term", () -> ClusterGrpc.newBlockingStub(channel).promoteReplica(request));
+    var request = parse("index: 1 accept_loss: true", RestoreClusterRequest.class);
+    assertInvalid("term", () -> ClusterGrpc.newBlockingStub(channel).restoreCluster(request));
+  }
+
+  @Test
+  void aPromotionCannotChangeTheMode() throws Exception {
+    var cluster = ClusterGrpc.newBlockingStub(channel);
+    var withMode = parse("mode: 'async'", SetReplicationModeRequest.class).toByteString();
+    var request = PromoteReplicaRequest.parseFrom(withMode);
+    assertInvalid("does not support a field", () -> cluster.promoteReplica(request));
+    assertEquals(
+        "semi-sync", cluster.status(StatusRequest.getDefaultInstance()).getReplication().getMode());
   }
 
   @Test
   void emptyAdministrativeChangesAreRejected() {
     var cluster = ClusterGrpc.newBlockingStub(channel);
     var auth = AuthGrpc.newBlockingStub(channel);
-    var noNode = parse("force: true", NodeRequest.class);
+    var noNode = parse("force: true", RemoveNodeRequest.class);
     var error = assertThrows(StatusRuntimeException.class, () -> cluster.removeNode(noNode));
     assertEquals(Status.Code.NOT_FOUND, error.getStatus().getCode());
-    assertInvalid("mode", () -> cluster.setReplicationMode(PromotionRequest.getDefaultInstance()));
+    assertInvalid(
+        "mode", () -> cluster.setReplicationMode(SetReplicationModeRequest.getDefaultInstance()));
+    assertInvalid(
+        "enabled", () -> cluster.setAutoFailover(SetAutoFailoverRequest.getDefaultInstance()));
     assertInvalid("empty", () -> auth.changePolicy(ChangePolicyRequest.getDefaultInstance()));
   }
 

@@ -213,23 +213,30 @@ final class AccessCases {
     add(ClusterGrpc.getOkToStopMethod(), "node: 'n1'", OK, READ_CLUSTER);
     admin(AuthGrpc.getGetPolicyMethod(), "", OK);
     admin(AuthGrpc.getChangePolicyMethod(), "change { create_user { name: '$NEW' } }", OK);
-    admin(
-        ClusterGrpc.getTransferLeadershipMethod(), "target: 'n9' requested_by: 'admin'", REJECTED);
-    admin(
-        ClusterGrpc.getAddNodeMethod(),
-        "role: 'none' forwarded: true requested_by: 'admin'",
-        REJECTED);
+    admin(ClusterGrpc.getTransferLeadershipMethod(), "target: 'n9'", REJECTED);
+    admin(ClusterGrpc.getAddNodeMethod(), "role: 'none'", REJECTED);
     admin(ClusterGrpc.getRemoveNodeMethod(), "node: 'n9'", REJECTED);
     admin(ClusterGrpc.getPromoteNodeMethod(), "node: 'n9'", REJECTED);
     admin(ClusterGrpc.getDemoteNodeMethod(), "node: 'n9'", REJECTED);
-    admin(ClusterGrpc.getDrainNodeMethod(), "node: 'n1' undo: true", OK);
+    admin(ClusterGrpc.getDrainNodeMethod(), "node: 'n9'", REJECTED);
+    admin(ClusterGrpc.getUndrainNodeMethod(), "node: 'n1'", OK);
     admin(ClusterGrpc.getConfigureReplicationMethod(), "", REJECTED);
     admin(ClusterGrpc.getPromoteReplicaMethod(), "node: 'n9' dry_run: true", REJECTED);
     admin(ClusterGrpc.getSetReplicationModeMethod(), "", REJECTED);
-    admin(ClusterGrpc.getRollbacksMethod(), "", OK);
-    admin(ClusterGrpc.getResyncMethod(), "", OK);
+    admin(ClusterGrpc.getSetAutoFailoverMethod(), "enabled: true dry_run: true", REJECTED);
+    admin(ClusterGrpc.getRecoverClusterMethod(), "dry_run: true", REJECTED);
+    admin(ClusterGrpc.getRestoreClusterMethod(), "accept_loss: true", REJECTED);
+    admin(ClusterGrpc.getListRollbacksMethod(), "", OK);
+    admin(ClusterGrpc.getReadRollbackMethod(), "name: 'none'", REJECTED);
+    admin(ClusterGrpc.getRecordReplayWritesMethod(), "name: 'none'", REJECTED);
+    admin(ClusterGrpc.getMarkReplayedMethod(), "name: 'none'", REJECTED);
+    admin(ClusterGrpc.getGetResyncMethod(), "", OK);
+    admin(ClusterGrpc.getStageBackupMethod(), "", REJECTED);
+    admin(ClusterGrpc.getDiscardBackupMethod(), "", OK);
     admin(ClusterGrpc.getCompactDiskMethod(), "", OK);
-    admin(ClusterGrpc.getScrubMethod(), "", OK);
+    admin(ClusterGrpc.getStartScrubMethod(), "node: 'n9'", REJECTED);
+    admin(ClusterGrpc.getGetScrubMethod(), "", OK);
+    admin(ClusterGrpc.getStartResyncMethod(), "", REJECTED);
     admin(ClusterGrpc.getPromoteMirrorMethod(), "dry_run: true", REJECTED);
     admin(SnapshotsGrpc.getOpenMethod(), "group_id: '$GROUP' reader_id: 'test'", OK);
     admin(SnapshotsGrpc.getReadMethod(), "snapshot_id: '$SNAPSHOT' file: 'CURRENT'", OK);

@@ -25,6 +25,7 @@ import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.WhoAmIRequest;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.tls.BearerToken;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -100,12 +101,15 @@ class AuthServiceIT {
   }
 
   private static void change(AuthBlockingStub stub, AuthChange.Builder change) {
-    var request = ChangePolicyRequest.newBuilder().setChange(change).setTimeoutMs(30_000);
-    assertTrue(stub.changePolicy(request.build()).getIndex() > 0);
+    var request = ChangePolicyRequest.newBuilder().setChange(change);
+    assertTrue(
+        stub.withDeadlineAfter(Duration.ofSeconds(30)).changePolicy(request.build()).getIndex()
+            > 0);
   }
 
   private static AuthPolicy policy(AuthBlockingStub stub) {
-    return stub.getPolicy(GetPolicyRequest.newBuilder().setTimeoutMs(30_000).build());
+    return stub.withDeadlineAfter(Duration.ofSeconds(30))
+        .getPolicy(GetPolicyRequest.getDefaultInstance());
   }
 
   private static Error errorOf(Executable call) {

@@ -292,8 +292,13 @@ class NodeIdentityIT {
 
   private static void change(Cluster cluster, AuthChange.Builder change) {
     var admin = cluster.connect(cluster.node(1), cluster.security().issueClient("admin"));
-    var request = ChangePolicyRequest.newBuilder().setChange(change).setTimeoutMs(30_000);
-    assertTrue(AuthGrpc.newBlockingStub(admin).changePolicy(request.build()).getIndex() > 0);
+    var request = ChangePolicyRequest.newBuilder().setChange(change);
+    assertTrue(
+        AuthGrpc.newBlockingStub(admin)
+                .withDeadlineAfter(Duration.ofSeconds(30))
+                .changePolicy(request.build())
+                .getIndex()
+            > 0);
   }
 
   private static WhoAmIReply whoAmI(Channel channel) {

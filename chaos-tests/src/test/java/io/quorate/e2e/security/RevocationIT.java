@@ -45,7 +45,9 @@ class RevocationIT {
           // Reads and writes of data, which a primary serves in async mode.
           "quorate.v1.(Kv|Watch)/.*|(GET|PUT) /v1/collections/.*",
           // Status.
-          "quorate.v1.(Auth/GetPolicy|Cluster/Rollbacks|Cluster/Resync) ",
+          "quorate.v1.(Auth/GetPolicy|Cluster/ListRollbacks|Cluster/GetResync) ",
+          // This only replaces a node's data with the leader's.
+          "quorate.v1.Cluster/StartResync ",
           "GET /v1/(auth|nodes/_local/resync|nodes/(_local|n1)/rollbacks)",
           // Dry runs.
           ".*(dry_run|'plan').*",
@@ -56,7 +58,7 @@ class RevocationIT {
           // A primary refuses this for every caller.
           "quorate.v1.Cluster/IsolateLeader .*|POST /v1/cluster/isolate-leader .*",
           // Invalid forms. The valid ones are tested separately.
-          "quorate.v1.Cluster/SetReplicationMode |.*'mode':''.*|.*'?role'?: ?'none'.*",
+          "quorate.v1.Cluster/DrainNode node: 'n9'|.*'mode':''.*|.*'?role'?: ?'none'.*",
           ".*/n9/(drain|resync|staged-backup).*|POST /v1/cluster/restore .*|PATCH /v1/auth .*");
 
   @RegisterExtension final Clusters clusters = new Clusters();
@@ -158,12 +160,9 @@ class RevocationIT {
       assertRefused(client.request(entry.getKey()), primary, entry.getValue());
     }
     assertRefused(
-        client.call(ClusterGrpc.getPromoteReplicaMethod(), "backup_term: 1 accept_loss: true"),
+        client.call(ClusterGrpc.getRestoreClusterMethod(), "term: 1 accept_loss: true"),
         primary,
         "backup restore REPOSITORY --in-place --index 0 --accept-loss");
-    String dryRun = "mode: 'sync' accept_loss: true dry_run: true";
-    assertEquals(
-        "INVALID_ARGUMENT", client.call(ClusterGrpc.getPromoteReplicaMethod(), dryRun).code());
     expect("OK", client, PUT);
 
     // A revocation that only the primary has is not acknowledged, and a failover can undo it.

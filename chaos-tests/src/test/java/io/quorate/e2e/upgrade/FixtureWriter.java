@@ -38,7 +38,7 @@ import io.quorate.proto.v1.ChangeHeader;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.proto.v1.RollbackRequest;
+import io.quorate.proto.v1.RecordReplayWritesRequest;
 import io.quorate.proto.v1.ScanPage;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.server.api.RequestException;
@@ -234,10 +234,13 @@ final class FixtureWriter {
     writeStagedSnapshots();
     cluster.stop("n1");
     var rollbacks = new RollbackStore(member.data().resolve("rollback"), "n1");
-    var name = rollbacks.handle(RollbackRequest.getDefaultInstance()).getRollbacks(0).getName();
+    var name = rollbacks.list().getRollbacks(0).getName();
     var _ =
-        rollbacks.handle(
-            RollbackRequest.newBuilder().setName(name).addReplayWrites(REPLAY_WRITE).build());
+        rollbacks.recordReplayWrites(
+            RecordReplayWritesRequest.newBuilder()
+                .setName(name)
+                .addReplayWrites(REPLAY_WRITE)
+                .build());
     var job = new RestoreJob(store, RestorePlanner.of(store).latest());
     job.once("first");
     var _ =
@@ -392,7 +395,11 @@ final class FixtureWriter {
       var config = config(directory.directory(), Map.of("replication.role", "primary"));
       var _ =
           new ReplicationSettingsStore(config, Optional::empty)
-              .configure("{\"role\": \"primary\", \"log_size\": 5000}");
+              .configure(
+                  io.quorate.proto.v1.ReplicationSettings.newBuilder()
+                      .setRole("primary")
+                      .setLogSize(5000)
+                      .build());
     }
     writePromotion(root.resolve("promotion"));
     var group = new GroupDirectory(root.resolve("group"));

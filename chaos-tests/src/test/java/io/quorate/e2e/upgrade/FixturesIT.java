@@ -42,8 +42,8 @@ import io.quorate.harness.local.ClusterFile;
 import io.quorate.proto.internal.v1.LogBatch;
 import io.quorate.proto.v1.AuthUser;
 import io.quorate.proto.v1.GetDocuments;
+import io.quorate.proto.v1.ReadRollbackRequest;
 import io.quorate.proto.v1.RollbackPart;
-import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.ProgressListener;
@@ -254,12 +254,12 @@ class FixturesIT {
   }
 
   private static void assertRollbackFiles(RollbackStore store) {
-    var rollback = store.handle(RollbackRequest.getDefaultInstance()).getRollbacks(0);
-    var request = RollbackRequest.newBuilder().setName(rollback.getName());
-    var changes = store.handle(request.setPart(RollbackPart.ROLLED_BACK_CHANGES).build());
+    var rollback = store.list().getRollbacks(0);
+    var request = ReadRollbackRequest.newBuilder().setName(rollback.getName());
+    var changes = store.read(request.setPart(RollbackPart.ROLLED_BACK_CHANGES).build());
     assertEquals("greeting", changes.getChanges(0).getTargets(0).getKey().toStringUtf8());
     assertEquals(changes.getChangesList().getLast().getIndex(), rollback.getLastIndex());
-    var replays = store.handle(request.setPart(RollbackPart.REPLAY_WRITES).build());
+    var replays = store.read(request.setPart(RollbackPart.REPLAY_WRITES).build());
     assertEquals(List.of(FixtureWriter.REPLAY_WRITE), replays.getChangesList());
   }
 

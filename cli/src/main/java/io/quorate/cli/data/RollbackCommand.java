@@ -7,8 +7,7 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.Rollback;
 import io.quorate.client.RolledBackRecord;
 import io.quorate.harness.text.Table;
-import io.quorate.proto.v1.RollbackReply;
-import io.quorate.server.http.v1.NodeRoutes.RollbackList;
+import io.quorate.proto.v1.RollbackList;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import picocli.CommandLine.Command;
@@ -40,7 +39,7 @@ public final class RollbackCommand extends CommandGroup {
     protected int run(QuorateClient client) {
       var all = client.replication().rollbacks();
       if (output().json()) {
-        output().response(new RollbackList(lastReply(RollbackReply.class).getRollbacksList()));
+        output().response(lastReply(RollbackList.class));
       } else if (all.isEmpty()) {
         output().line("No reachable node has rolled-back writes.");
       } else {

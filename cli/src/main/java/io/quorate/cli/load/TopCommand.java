@@ -26,7 +26,8 @@ import io.quorate.proto.v1.TopReport;
 import io.quorate.proto.v1.TopRequest;
 import io.quorate.proto.v1.WatchGroup;
 import io.quorate.proto.v1.WatchList;
-import io.quorate.server.api.LoadApi;
+import io.quorate.proto.v1.WatchesRequest;
+import io.quorate.server.request.load.LoadTracker;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -99,8 +100,8 @@ public final class TopCommand extends ClientCommand {
   @Override
   protected int run(QuorateClient client) {
     int rows = Objects.requireNonNullElse(limit, view == null ? 5 : 25);
-    if (rows < 1 || rows > LoadApi.MAX_LIMIT) {
-      throw usage("--limit must be from 1 to " + LoadApi.MAX_LIMIT + "; found " + rows);
+    if (rows < 1 || rows > LoadTracker.MAX_LIMIT) {
+      throw usage("--limit must be from 1 to " + LoadTracker.MAX_LIMIT + "; found " + rows);
     }
     if (view == null) {
       if (!selected.isEmpty()) throw usage("--client requires the argument clients or watches");
@@ -108,10 +109,12 @@ public final class TopCommand extends ClientCommand {
       return show(client, ClusterGrpc.getTopMethod(), request.setLimit(rows).build(), this::print);
     }
     if (sort != null) throw usage("--sort does not apply to the list of clients or watches");
-    var request = ClientsRequest.newBuilder().setClient(selected).setLimit(rows).build();
-    return view == View.CLIENTS
-        ? show(client, ClusterGrpc.getClientsMethod(), request, this::print)
-        : show(client, ClusterGrpc.getWatchesMethod(), request, this::print);
+    if (view == View.CLIENTS) {
+      var request = ClientsRequest.newBuilder().setClient(selected).setLimit(rows).build();
+      return show(client, ClusterGrpc.getClientsMethod(), request, this::print);
+    }
+    var request = WatchesRequest.newBuilder().setClient(selected).setLimit(rows).build();
+    return show(client, ClusterGrpc.getWatchesMethod(), request, this::print);
   }
 
   private <Q, A> int show(

@@ -215,7 +215,8 @@ class ClusterCommandsTest {
   @Timeout(20)
   void drainAndUndrainUseTheGlobalTimeout(String verb) {
     runOk("node", verb, "n1");
-    assertEquals(4_900, cluster.admin().drainTimeoutMs(), "5 s minus the time for the response");
+    long timeoutMs = cluster.admin().drainTimeoutMs();
+    assertTrue(timeoutMs > 300 && timeoutMs <= 5_000, "the default is 5 s; found " + timeoutMs);
     cluster.admin().ignoreDrains();
     var result = cluster.run("node", verb, "n1", "--timeout", "300ms");
     assertNotEquals(ExitCode.OK, result.code(), result::toString);

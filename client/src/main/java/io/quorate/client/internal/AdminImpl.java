@@ -19,18 +19,26 @@ import io.quorate.client.ResyncStatus;
 import io.quorate.client.ScrubReport;
 import io.quorate.proto.v1.AddNodeRequest;
 import io.quorate.proto.v1.ClusterGrpc;
+import io.quorate.proto.v1.DemoteNodeRequest;
+import io.quorate.proto.v1.DrainNodeRequest;
 import io.quorate.proto.v1.ElectionsRequest;
+import io.quorate.proto.v1.GetResyncRequest;
+import io.quorate.proto.v1.GetScrubRequest;
 import io.quorate.proto.v1.IsolateLeaderRequest;
-import io.quorate.proto.v1.LeaderSelection;
+import io.quorate.proto.v1.LocalStatusRequest;
 import io.quorate.proto.v1.MembershipReply;
-import io.quorate.proto.v1.NodeRequest;
+import io.quorate.proto.v1.OkToStopRequest;
 import io.quorate.proto.v1.PromoteMirrorReply;
 import io.quorate.proto.v1.PromoteMirrorRequest;
-import io.quorate.proto.v1.PromotionRequest;
-import io.quorate.proto.v1.ResyncRequest;
-import io.quorate.proto.v1.ScrubRequest;
+import io.quorate.proto.v1.PromoteNodeRequest;
+import io.quorate.proto.v1.RecoverClusterRequest;
+import io.quorate.proto.v1.RemoveNodeRequest;
+import io.quorate.proto.v1.ResyncReply;
+import io.quorate.proto.v1.StartResyncRequest;
+import io.quorate.proto.v1.StartScrubRequest;
 import io.quorate.proto.v1.StepDownRequest;
 import io.quorate.proto.v1.TransferRequest;
+import io.quorate.proto.v1.UndrainNodeRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -38,11 +46,11 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /** Implements {@link Admin} with blocking calls to the gRPC Cluster service. Thread-safe. */
-record AdminImpl(UnaryRpcClient unary, Duration timeout, String clientName) implements Admin {
+record AdminImpl(UnaryRpcClient unary, Duration timeout) implements Admin {
 
   @Override
   public Admin withTimeout(Duration newTimeout) {
-    return new AdminImpl(unary, CallOptions.requirePositive(newTimeout), clientName);
+    return new AdminImpl(unary, CallOptions.requirePositive(newTimeout));
   }
 
   @Override
@@ -62,49 +70,35 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout, String clientName) impl
 
   @Override
   public NodeStatus localStatus(String endpoint) {
-    var request = UnaryRpcClient.statusRequest(timeout);
+    var request = LocalStatusRequest.getDefaultInstance();
     return StatusDecoder.node(
         unary.queryNode(endpoint, ClusterGrpc.getLocalStatusMethod(), request, timeout));
   }
 
   @Override
   public PromotionResult planRecovery() {
-    return new PromotionRequestSender(unary, timeout).send(recoveryRequest().setDryRun(true));
+    var request = RecoverClusterRequest.newBuilder().setDryRun(true);
+    return new PromotionRequestSender(unary, timeout)
+        .send(ClusterGrpc.getRecoverClusterMethod(), request.build(), /* dryRun= */ true);
   }
 
   @Override
   public PromotionResult recover(DataLoss dataLoss) {
+    var request = RecoverClusterRequest.newBuilder().setAcceptLoss(dataLoss == DataLoss.ACCEPT);
     return new PromotionRequestSender(unary, timeout)
-        .send(recoveryRequest().setAcceptLoss(dataLoss == DataLoss.ACCEPT));
-  }
-
-  private static PromotionRequest.Builder recoveryRequest() {
-    return PromotionRequest.newBuilder()
-        .setLeaderSelection(LeaderSelection.ELECTED)
-        .setRecovery(true);
+        .send(ClusterGrpc.getRecoverClusterMethod(), request.build(), /* dryRun= */ false);
   }
 
   @Override
   public LeaderChange transferLeadership(String node, Duration transferTimeout) {
-    var request =
-        TransferRequest.newBuilder()
-            .setTarget(node)
-            .setTimeoutMs(UnaryRpcClient.serverTimeoutMs(transferTimeout))
-            .setRequestedBy(clientName)
-            .setTrigger("transfer")
-            .build();
+    var request = TransferRequest.newBuilder().setTarget(node).build();
     return toLeaderChange(
         unary.send(ClusterGrpc.getTransferLeadershipMethod(), request, transferTimeout));
   }
 
   @Override
   public LeaderChange stepDown() {
-    var request =
-        StepDownRequest.newBuilder()
-            .setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout))
-            .setRequestedBy(clientName)
-            .setTrigger("step_down")
-            .build();
+    var request = StepDownRequest.getDefaultInstance();
     return toLeaderChange(unary.send(ClusterGrpc.getStepDownMethod(), request, timeout));
   }
 
@@ -120,10 +114,7 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout, String clientName) impl
 
   private LeaderIsolation isolate(IsolateLeaderRequest.Builder request) {
     // With the term, a request that is delayed or repeated cannot isolate the next leader.
-    request
-        .setTerm(unary.status(timeout).getTerm())
-        .setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout))
-        .setRequestedBy(clientName);
+    request.setTerm(unary.status(timeout).getTerm());
     var reply = unary.send(ClusterGrpc.getIsolateLeaderMethod(), request.build(), timeout);
     return new LeaderIsolation(
         reply.getNode(),
@@ -157,45 +148,50 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout, String clientName) impl
         AddNodeRequest.newBuilder()
             .setAddress(address)
             .setRole(role.name().toLowerCase(Locale.ROOT))
-            .setRequestedBy(clientName)
-            .setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout))
             .build();
-    return toMembershipChange(unary.send(ClusterGrpc.getAddNodeMethod(), request, timeout));
+    return changeMembership(ClusterGrpc.getAddNodeMethod(), request);
   }
 
   @Override
   public MembershipChange removeNode(String node) {
-    return sendNodeRequest(ClusterGrpc.getRemoveNodeMethod(), request(node));
+    var request = RemoveNodeRequest.newBuilder().setNode(node).build();
+    return changeMembership(ClusterGrpc.getRemoveNodeMethod(), request);
   }
 
   @Override
   public MembershipChange forceRemoveNode(String node) {
-    return sendNodeRequest(ClusterGrpc.getRemoveNodeMethod(), request(node).setForce(true));
+    var request = RemoveNodeRequest.newBuilder().setNode(node).setForce(true).build();
+    return changeMembership(ClusterGrpc.getRemoveNodeMethod(), request);
   }
 
   @Override
   public MembershipChange promoteNode(String node) {
-    return sendNodeRequest(ClusterGrpc.getPromoteNodeMethod(), request(node));
+    var request = PromoteNodeRequest.newBuilder().setNode(node).build();
+    return changeMembership(ClusterGrpc.getPromoteNodeMethod(), request);
   }
 
   @Override
   public MembershipChange demoteNode(String node) {
-    return sendNodeRequest(ClusterGrpc.getDemoteNodeMethod(), request(node));
+    var request = DemoteNodeRequest.newBuilder().setNode(node).build();
+    return changeMembership(ClusterGrpc.getDemoteNodeMethod(), request);
   }
 
   @Override
   public MembershipChange drainNode(String node) {
-    return sendNodeRequest(ClusterGrpc.getDrainNodeMethod(), request(node));
+    var request = DrainNodeRequest.newBuilder().setNode(node).build();
+    return changeMembership(ClusterGrpc.getDrainNodeMethod(), request);
   }
 
   @Override
   public MembershipChange undrainNode(String node) {
-    return sendNodeRequest(ClusterGrpc.getDrainNodeMethod(), request(node).setUndo(true));
+    var request = UndrainNodeRequest.newBuilder().setNode(node).build();
+    return changeMembership(ClusterGrpc.getUndrainNodeMethod(), request);
   }
 
   @Override
   public OkToStopResult okToStop(String node) {
-    var reply = unary.query(ClusterGrpc.getOkToStopMethod(), request(node).build(), timeout);
+    var request = OkToStopRequest.newBuilder().setNode(node).build();
+    var reply = unary.query(ClusterGrpc.getOkToStopMethod(), request, timeout);
     return new OkToStopResult(
         reply.getOk(),
         reply.getReason(),
@@ -242,20 +238,20 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout, String clientName) impl
 
   @Override
   public ResyncStatus startResync(String node) {
-    return resync(node, true);
+    return resync(
+        node, ClusterGrpc.getStartResyncMethod(), StartResyncRequest.getDefaultInstance());
   }
 
   @Override
   public ResyncStatus resyncStatus(String node) {
-    return resync(node, false);
+    return resync(node, ClusterGrpc.getGetResyncMethod(), GetResyncRequest.getDefaultInstance());
   }
 
   /**
-   * Starts a resync (a full copy of the leader's data to the node) if {@code begin} is true, and
-   * otherwise polls its progress. The request is safe to retry, because starting a resync that is
-   * already running has no effect.
+   * Starts a resync or polls its progress. The request is safe to retry, because starting a resync
+   * that is already running has no effect.
    */
-  private ResyncStatus resync(String node, boolean begin) {
+  private <Q> ResyncStatus resync(String node, MethodDescriptor<Q, ResyncReply> method, Q request) {
     var address =
         status().nodes().stream()
             .filter(member -> member.name().equals(node) || member.id().equals(node))
@@ -263,15 +259,13 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout, String clientName) impl
             .findFirst()
             .orElseThrow(
                 () -> new IllegalArgumentException("no node " + node + " in this cluster"));
-    var request = ResyncRequest.newBuilder().setStart(begin).build();
-    return StatusDecoder.resync(
-        unary.queryNode(address, ClusterGrpc.getResyncMethod(), request, timeout));
+    return StatusDecoder.resync(unary.queryNode(address, method, request, timeout));
   }
 
   @Override
   public long planRestore(RestorePoint backup) {
     var request = new InPlaceRestore(unary, timeout, backup).request().setDryRun(true).build();
-    return unary.query(ClusterGrpc.getPromoteReplicaMethod(), request, timeout).getKeptIndex();
+    return unary.query(ClusterGrpc.getRestoreClusterMethod(), request, timeout).getKeptIndex();
   }
 
   @Override
@@ -288,39 +282,20 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout, String clientName) impl
 
   @Override
   public ScrubReport startScrub(String node) {
-    return scrub(ScrubRequest.newBuilder().setStart(true).setNode(node));
+    // The request is safe to retry, because starting a scrub that is running has no effect.
+    var request = StartScrubRequest.newBuilder().setNode(node).build();
+    return StatusDecoder.scrub(unary.query(ClusterGrpc.getStartScrubMethod(), request, timeout));
   }
 
   @Override
   public ScrubReport scrubReport() {
-    return scrub(ScrubRequest.newBuilder());
+    var request = GetScrubRequest.getDefaultInstance();
+    return StatusDecoder.scrub(unary.query(ClusterGrpc.getGetScrubMethod(), request, timeout));
   }
 
-  /**
-   * Starts a scrub (a comparison of the data on all nodes) or polls its progress. The request is
-   * safe to retry, because starting a scrub that is already running has no effect.
-   */
-  private ScrubReport scrub(ScrubRequest.Builder request) {
-    return StatusDecoder.scrub(
-        unary.query(
-            ClusterGrpc.getScrubMethod(),
-            request.setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout)).build(),
-            timeout));
-  }
-
-  private MembershipChange sendNodeRequest(
-      MethodDescriptor<NodeRequest, MembershipReply> method, NodeRequest.Builder request) {
-    return toMembershipChange(unary.send(method, request.build(), timeout));
-  }
-
-  private NodeRequest.Builder request(String node) {
-    return NodeRequest.newBuilder()
-        .setNode(node)
-        .setRequestedBy(clientName)
-        .setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout));
-  }
-
-  private static MembershipChange toMembershipChange(MembershipReply reply) {
+  private <Q> MembershipChange changeMembership(
+      MethodDescriptor<Q, MembershipReply> method, Q request) {
+    var reply = unary.send(method, request, timeout);
     return new MembershipChange(
         reply.getNode(),
         reply.getVotersList(),

@@ -34,8 +34,7 @@ record AuthImpl(UnaryRpcClient unary, Duration timeout) implements Auth {
 
   @Override
   public AuthPolicy policy() {
-    var request =
-        GetPolicyRequest.newBuilder().setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout)).build();
+    var request = GetPolicyRequest.getDefaultInstance();
     return AuthCodec.policy(unary.query(AuthGrpc.getGetPolicyMethod(), request, timeout));
   }
 
@@ -149,11 +148,7 @@ record AuthImpl(UnaryRpcClient unary, Duration timeout) implements Auth {
    * repetition could fail with "already exists" or undo another administrator's later change.
    */
   private void change(AuthChange.Builder change, String adviceIfUnknown) {
-    var request =
-        ChangePolicyRequest.newBuilder()
-            .setChange(change)
-            .setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout))
-            .build();
+    var request = ChangePolicyRequest.newBuilder().setChange(change).build();
     try {
       var unused = unary.send(AuthGrpc.getChangePolicyMethod(), request, timeout);
     } catch (QuorateException e) {

@@ -157,7 +157,7 @@ public final class ClientImpl implements QuorateClient {
 
   @Override
   public Admin admin() {
-    return new AdminImpl(unary, context.settings.timeout(), context.settings.clientName());
+    return new AdminImpl(unary, context.settings.timeout());
   }
 
   @Override

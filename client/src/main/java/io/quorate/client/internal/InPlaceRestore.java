@@ -1,5 +1,6 @@
 package io.quorate.client.internal;
 
+import io.grpc.MethodDescriptor;
 import io.quorate.client.ErrorCode;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.Outcome;
@@ -8,8 +9,11 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.RestorePoint;
 import io.quorate.client.ResyncStatus;
 import io.quorate.proto.v1.ClusterGrpc;
-import io.quorate.proto.v1.PromotionRequest;
-import io.quorate.proto.v1.ResyncRequest;
+import io.quorate.proto.v1.DiscardBackupRequest;
+import io.quorate.proto.v1.GetResyncRequest;
+import io.quorate.proto.v1.RestoreClusterRequest;
+import io.quorate.proto.v1.ResyncReply;
+import io.quorate.proto.v1.StageBackupRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -27,22 +31,23 @@ record InPlaceRestore(UnaryRpcClient unary, Duration timeout, RestorePoint backu
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  PromotionRequest.Builder request() {
-    return PromotionRequest.newBuilder()
-        .setBackupTerm(backup.term())
-        .setBackupIndex(backup.index());
+  RestoreClusterRequest.Builder request() {
+    return RestoreClusterRequest.newBuilder().setTerm(backup.term()).setIndex(backup.index());
   }
 
   PromotionResult run(List<NodeStatus> nodes, Consumer<Map<String, ResyncStatus>> progress) {
     try {
       copy(nodes, progress);
-      return new PromotionRequestSender(unary, timeout).send(request().setAcceptLoss(true));
+      var request = request().setAcceptLoss(true);
+      return new PromotionRequestSender(unary, timeout)
+          .send(ClusterGrpc.getRestoreClusterMethod(), request.build(), /* dryRun= */ false);
     } catch (QuorateException failure) {
       // Discard the downloaded backup only if the restore definitely did not happen. Otherwise the
       // nodes may still need it.
       if (failure.outcome() == Outcome.NOT_APPLIED) {
-        var discard = ResyncRequest.newBuilder().setDiscard(true);
-        nodes.forEach(node -> Uninterruptibly.call(() -> sendResync(node, discard)));
+        var discard = DiscardBackupRequest.getDefaultInstance();
+        var method = ClusterGrpc.getDiscardBackupMethod();
+        nodes.forEach(node -> Uninterruptibly.call(() -> send(node, method, discard)));
       }
       throw failure;
     }
@@ -50,14 +55,15 @@ record InPlaceRestore(UnaryRpcClient unary, Duration timeout, RestorePoint backu
 
   private void copy(List<NodeStatus> nodes, Consumer<Map<String, ResyncStatus>> progress) {
     var begin =
-        ResyncRequest.newBuilder()
-            .setStart(true)
+        StageBackupRequest.newBuilder()
             .setRepository(backup.repository())
             .setBackup(backup.id())
-            .setTargetTerm(backup.term())
-            .setTargetIndex(backup.index());
+            .setTerm(backup.term())
+            .setIndex(backup.index())
+            .build();
     var copies = new TreeMap<String, ResyncStatus>();
-    nodes.forEach(node -> copies.put(node.name(), sendResync(node, begin)));
+    nodes.forEach(
+        node -> copies.put(node.name(), send(node, ClusterGrpc.getStageBackupMethod(), begin)));
     progress.accept(Map.copyOf(copies));
     while (copies.values().stream().anyMatch(InPlaceRestore::isRunning)) {
       LockSupport.parkNanos(POLL_NANOS);
@@ -73,7 +79,8 @@ record InPlaceRestore(UnaryRpcClient unary, Duration timeout, RestorePoint backu
               if (last.state() == ResyncStatus.State.FAILED) {
                 return last;
               }
-              var copy = sendResync(node, ResyncRequest.newBuilder());
+              var poll = GetResyncRequest.getDefaultInstance();
+              var copy = send(node, ClusterGrpc.getGetResyncMethod(), poll);
               return isRunning(last) ? copy : last;
             });
       }
@@ -85,11 +92,11 @@ record InPlaceRestore(UnaryRpcClient unary, Duration timeout, RestorePoint backu
     return copy.state() == ResyncStatus.State.RUNNING;
   }
 
-  private ResyncStatus sendResync(NodeStatus node, ResyncRequest.Builder request) {
+  private <Q> ResyncStatus send(
+      NodeStatus node, MethodDescriptor<Q, ResyncReply> method, Q request) {
     try {
       return StatusDecoder.resync(
-          unary.queryNode(
-              node.address(), ClusterGrpc.getResyncMethod(), request.build(), REQUEST_TIMEOUT));
+          unary.queryNode(node.address(), method, request, REQUEST_TIMEOUT));
     } catch (QuorateException failure) {
       return new ResyncStatus(
           ResyncStatus.State.FAILED, String.valueOf(failure.getMessage()), 0, 0);

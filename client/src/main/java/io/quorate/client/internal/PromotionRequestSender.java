@@ -10,9 +10,9 @@ import io.quorate.client.UnavailableException;
 import io.quorate.client.UncommittedWrites;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.proto.v1.ClusterGrpc;
+import io.quorate.proto.v1.LocalStatusRequest;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.PromotionReply;
-import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.proto.v1.StatusRequest;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,10 +25,7 @@ import java.util.Optional;
  * connection, because the client's regular connections are unreliable at this point. A member
  * without a leader does not serve them, and other members may close them during the promotion.
  */
-record PromotionRequestSender(
-    UnaryRpcClient unary,
-    Duration timeout,
-    MethodDescriptor<PromotionRequest, PromotionReply> method) {
+record PromotionRequestSender(UnaryRpcClient unary, Duration timeout) {
   /**
    * The connect timeout for the first pass over the nodes. It is short because the first address
    * may belong to the failed primary.
@@ -37,11 +34,7 @@ record PromotionRequestSender(
 
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
 
-  PromotionRequestSender(UnaryRpcClient unary, Duration timeout) {
-    this(unary, timeout, ClusterGrpc.getPromoteReplicaMethod());
-  }
-
-  PromotionResult send(PromotionRequest.Builder request) {
+  <Q> PromotionResult send(MethodDescriptor<Q, PromotionReply> method, Q request, boolean dryRun) {
     var deadline = System.nanoTime() + timeout.toNanos();
     var addresses = new ArrayList<>(unary.addresses());
     var known = new HashSet<>(addresses);
@@ -50,7 +43,9 @@ record PromotionRequestSender(
         connectTimeout = connectTimeout.multipliedBy(4)) {
       for (var address : List.copyOf(addresses)) {
         try {
-          return decode(send(address, request.build(), connectTimeout, remaining(deadline)));
+          return decode(
+              unary.callNode(
+                  address, method, request, connectTimeout, remaining(deadline), dryRun));
         } catch (UnsafeOperationException refusal) {
           if (!isMirror(address, deadline)) {
             throw refusal;
@@ -80,33 +75,33 @@ record PromotionRequestSender(
 
   /** Returns whether a refusal came from a mirror, and so says nothing about the request. */
   private boolean isMirror(String address, long deadline) {
-    return query(address, ClusterGrpc.getLocalStatusMethod(), deadline)
+    return query(
+            address,
+            ClusterGrpc.getLocalStatusMethod(),
+            LocalStatusRequest.getDefaultInstance(),
+            deadline)
         .filter(NodeStatus::hasMirror)
         .isPresent();
   }
 
   /** Returns the addresses of the members, or none if the mirror cannot reach any of them. */
   private List<String> members(String mirror, long deadline) {
-    return query(mirror, ClusterGrpc.getStatusMethod(), deadline).stream()
+    return query(
+            mirror, ClusterGrpc.getStatusMethod(), StatusRequest.getDefaultInstance(), deadline)
+        .stream()
         .flatMap(status -> status.getNodesList().stream())
         .map(NodeStatus::getAddress)
         .toList();
   }
 
-  private <A> Optional<A> query(
-      String address, MethodDescriptor<StatusRequest, A> method, long deadline) {
+  private <Q, A> Optional<A> query(
+      String address, MethodDescriptor<Q, A> method, Q request, long deadline) {
     var limit = Duration.ofNanos(Math.min(STATUS_TIMEOUT.toNanos(), remaining(deadline).toNanos()));
-    var request = UnaryRpcClient.statusRequest(limit);
     try {
       return Optional.of(unary.queryNode(address, method, request, limit));
     } catch (QuorateException e) {
       return Optional.empty();
     }
-  }
-
-  private PromotionReply send(
-      String address, PromotionRequest request, Duration connectTimeout, Duration remaining) {
-    return unary.callNode(address, method, request, connectTimeout, remaining, request.getDryRun());
   }
 
   private static Duration remaining(long deadline) {

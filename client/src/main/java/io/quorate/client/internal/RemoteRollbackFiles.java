@@ -2,10 +2,13 @@ package io.quorate.client.internal;
 
 import io.quorate.proto.v1.ChangeHeader;
 import io.quorate.proto.v1.ClusterGrpc;
+import io.quorate.proto.v1.ListRollbacksRequest;
+import io.quorate.proto.v1.MarkReplayedRequest;
+import io.quorate.proto.v1.ReadRollbackReply;
+import io.quorate.proto.v1.ReadRollbackRequest;
+import io.quorate.proto.v1.RecordReplayWritesRequest;
 import io.quorate.proto.v1.Rollback;
 import io.quorate.proto.v1.RollbackPart;
-import io.quorate.proto.v1.RollbackReply;
-import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.proto.v1.RolledBackRecord;
 import java.time.Duration;
 import java.util.List;
@@ -15,9 +18,9 @@ import java.util.function.Consumer;
 record RemoteRollbackFiles(
     UnaryRpcClient unary, String address, Rollback rollback, Duration timeout) {
   static List<Rollback> list(UnaryRpcClient unary, String address, Duration timeout) {
-    var all = RollbackRequest.getDefaultInstance();
+    var all = ListRollbacksRequest.getDefaultInstance();
     return unary
-        .queryNode(address, ClusterGrpc.getRollbacksMethod(), all, timeout)
+        .queryNode(address, ClusterGrpc.getListRollbacksMethod(), all, timeout)
         .getRollbacksList();
   }
 
@@ -35,25 +38,28 @@ record RemoteRollbackFiles(
 
   void addReplayWrites(List<ChangeHeader> writes) {
     if (!writes.isEmpty()) {
-      var unused = call(RollbackRequest.newBuilder().addAllReplayWrites(writes));
+      var request =
+          RecordReplayWritesRequest.newBuilder()
+              .setName(rollback.getName())
+              .addAllReplayWrites(writes)
+              .build();
+      var unused =
+          unary.queryNode(address, ClusterGrpc.getRecordReplayWritesMethod(), request, timeout);
     }
   }
 
   void markReplayed() {
-    var unused = call(RollbackRequest.newBuilder().setReplayed(true));
+    var request = MarkReplayedRequest.newBuilder().setName(rollback.getName()).build();
+    var unused = unary.queryNode(address, ClusterGrpc.getMarkReplayedMethod(), request, timeout);
   }
 
-  private void read(RollbackPart part, Consumer<RollbackReply> consumer) {
-    var from = 0L;
+  private void read(RollbackPart part, Consumer<ReadRollbackReply> consumer) {
+    var request = ReadRollbackRequest.newBuilder().setName(rollback.getName()).setPart(part);
     do {
-      var page = call(RollbackRequest.newBuilder().setPart(part).setFrom(from));
+      var page =
+          unary.queryNode(address, ClusterGrpc.getReadRollbackMethod(), request.build(), timeout);
       consumer.accept(page);
-      from = page.getNext();
-    } while (from != 0);
-  }
-
-  private RollbackReply call(RollbackRequest.Builder request) {
-    request.setName(rollback.getName());
-    return unary.queryNode(address, ClusterGrpc.getRollbacksMethod(), request.build(), timeout);
+      request.setFrom(page.getNext());
+    } while (request.getFrom() != 0);
   }
 }

@@ -12,9 +12,10 @@ import io.quorate.client.ReplicationStatus;
 import io.quorate.client.Rollback;
 import io.quorate.client.RolledBackRecord;
 import io.quorate.proto.v1.ClusterGrpc;
-import io.quorate.proto.v1.LeaderSelection;
-import io.quorate.proto.v1.PromotionRequest;
-import io.quorate.proto.v1.RollbackReply;
+import io.quorate.proto.v1.PromoteReplicaRequest;
+import io.quorate.proto.v1.RollbackList;
+import io.quorate.proto.v1.SetAutoFailoverRequest;
+import io.quorate.proto.v1.SetReplicationModeRequest;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -75,26 +76,24 @@ record ReplicationImpl(UnaryRpcClient unary, KvImpl kv, Duration timeout) implem
 
   @Override
   public PromotionResult planPromotion(String node) {
+    var request = PromoteReplicaRequest.newBuilder().setNode(node).setDryRun(true);
     return new PromotionRequestSender(unary, timeout)
-        .send(PromotionRequest.newBuilder().setNode(node).setDryRun(true));
+        .send(ClusterGrpc.getPromoteReplicaMethod(), request.build(), /* dryRun= */ true);
   }
 
   @Override
   public PromotionResult promote(String node, DataLoss dataLoss) {
+    var request =
+        PromoteReplicaRequest.newBuilder().setNode(node).setAcceptLoss(dataLoss == DataLoss.ACCEPT);
     return new PromotionRequestSender(unary, timeout)
-        .send(
-            PromotionRequest.newBuilder()
-                .setNode(node)
-                .setAcceptLoss(dataLoss == DataLoss.ACCEPT)
-                .setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout)));
+        .send(ClusterGrpc.getPromoteReplicaMethod(), request.build(), /* dryRun= */ false);
   }
 
   @Override
   public PromotionResult setAutoFailover(boolean on) {
+    var request = SetAutoFailoverRequest.newBuilder().setEnabled(on);
     return new PromotionRequestSender(unary, timeout)
-        .send(
-            PromotionRequest.newBuilder()
-                .setLeaderSelection(on ? LeaderSelection.ELECTED : LeaderSelection.APPOINTED));
+        .send(ClusterGrpc.getSetAutoFailoverMethod(), request.build(), /* dryRun= */ false);
   }
 
   @Override
@@ -102,19 +101,19 @@ record ReplicationImpl(UnaryRpcClient unary, KvImpl kv, Duration timeout) implem
     if (mode == ReplicationMode.CONSENSUS || mode == ReplicationMode.UNKNOWN) {
       throw new IllegalArgumentException("mode must be async, semi-sync or sync; found " + mode);
     }
-    return new PromotionRequestSender(unary, timeout, ClusterGrpc.getSetReplicationModeMethod())
-        .send(
-            PromotionRequest.newBuilder()
-                .setMode(mode.toString())
-                .setSyncQuorum(syncQuorum)
-                .setAcceptLoss(dataLoss == DataLoss.ACCEPT)
-                .setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout)));
+    var request =
+        SetReplicationModeRequest.newBuilder()
+            .setMode(mode.toString())
+            .setSyncQuorum(syncQuorum)
+            .setAcceptLoss(dataLoss == DataLoss.ACCEPT);
+    return new PromotionRequestSender(unary, timeout)
+        .send(ClusterGrpc.getSetReplicationModeMethod(), request.build(), /* dryRun= */ false);
   }
 
   @Override
   public List<Rollback> rollbacks() {
     var found = listRollbacks();
-    var all = RollbackReply.newBuilder();
+    var all = RollbackList.newBuilder();
     found.forEach(entry -> all.addRollbacks(entry.rollback()));
     unary.report(all.build());
     return found.stream().map(entry -> decode(entry.address(), entry.rollback())).toList();

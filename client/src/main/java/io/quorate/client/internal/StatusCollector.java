@@ -6,6 +6,7 @@ import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.HealthFault;
 import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.StatusRequest;
 import io.quorate.status.FaultKind;
 import io.quorate.status.NodeState;
 import java.time.Duration;
@@ -77,7 +78,7 @@ record StatusCollector(UnaryRpcClient unary, Duration timeout) {
       var method = ClusterGrpc.getStatusMethod();
       return Optional.of(
           unary.callNode(
-              address, method, UnaryRpcClient.statusRequest(limit), CONNECT_TIMEOUT, limit, true));
+              address, method, StatusRequest.getDefaultInstance(), CONNECT_TIMEOUT, limit, true));
     } catch (QuorateException e) {
       // Skip this node. The other nodes report whether it is reachable.
       return Optional.empty();

@@ -77,13 +77,9 @@ final class UnaryRpcClient {
     return (int) Math.max(1, millis - Math.min(100, millis / 10));
   }
 
-  static StatusRequest statusRequest(Duration timeout) {
-    return StatusRequest.newBuilder().setTimeoutMs(serverTimeoutMs(timeout)).build();
-  }
-
   /** Returns the cluster's status as any reachable node reports it. */
   ClusterStatus status(Duration timeout) {
-    return query(ClusterGrpc.getStatusMethod(), statusRequest(timeout), timeout);
+    return query(ClusterGrpc.getStatusMethod(), StatusRequest.getDefaultInstance(), timeout);
   }
 
   /** Sends an idempotent request, retrying on other nodes until the deadline. */

@@ -1,6 +1,7 @@
 package io.quorate.server.api;
 
 import com.google.common.base.Ascii;
+import com.google.common.base.CharMatcher;
 import com.google.common.collect.Interner;
 import com.google.common.collect.Interners;
 import io.quorate.proto.internal.v1.DelegatedCaller;
@@ -12,9 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Identifies the sender of a request.
  *
- * @param name the name that the client supplied, or its address if it supplied none. A forwarded
- *     request keeps the original client's name if that is known, and otherwise has the name of the
- *     forwarding node
+ * @param name the address of the client or, for a forwarded request, the name of the forwarding
+ *     node
  * @param credentials the proof of identity that the transport received
  * @param principal the verified identity, once the request has been authorized
  * @param clientName the unverified name under which the client's load is reported, or empty
@@ -30,9 +30,7 @@ public record Caller(
         name,
         credentials,
         principal,
-        credentials instanceof Credentials.Delegated(DelegatedCaller client)
-            ? client.getClientName()
-            : "");
+        credentials instanceof Credentials.Delegated peer ? peer.client().getClientName() : "");
   }
 
   /** Creates a caller that has not been authorized yet. */
@@ -139,11 +137,14 @@ public record Caller(
         .build();
   }
 
-  /** Returns this caller under the name that the election history and the log record. */
-  public Caller asRequester() {
-    return principal.name().isEmpty()
-        ? this
-        : new Caller(origin, principal.name(), credentials, principal);
+  /**
+   * Returns {@code NAME at HOST} for the election history and the log, also if another node
+   * forwarded the request. The name is the user's or, without one, the client's unverified name.
+   */
+  public String requester() {
+    String known = principal.name().isEmpty() ? clientName : principal.name();
+    String prefix = known.isEmpty() ? "" : known + " at ";
+    return CharMatcher.javaIsoControl().removeFrom(prefix + host(clientAddress()));
   }
 
   /** Returns this caller with its verified identity. */

@@ -10,13 +10,12 @@
  *   <li>{@code stall}: diagnosing why this node lost leadership
  *   <li>{@code settings}: publishing and comparing the members' settings
  *   <li>{@code status}: cluster status and the ok-to-stop check
- *   <li>{@code admin}: the administration API on top of these
+ *   <li>{@code admin}: the handlers of administrative calls, on top of these
  * </ul>
  *
  * <p>The membership, election and status code imports neither Ratis nor gRPC. It accesses Raft
  * through {@link io.quorate.server.raft.Replicator}, and other nodes through {@code
- * DiscoveryClient}, {@code PeerStatusClient}, {@code StepDownAnnouncer} and {@link
- * io.quorate.server.peer.PeerAdminClient}.
+ * DiscoveryClient}, {@code PeerStatusClient} and {@code StepDownAnnouncer}.
  *
  * <p>Requests and background tasks are written as blocking code on virtual threads. They are rare,
  * and a sequential "check, change, wait" is easier to follow than callbacks. Every wait has a

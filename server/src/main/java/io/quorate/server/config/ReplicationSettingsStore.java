@@ -1,17 +1,15 @@
 package io.quorate.server.config;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.quorate.proto.v1.ReplicationConfigured;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Implements {@code POST /replication/configure}, which saves replication settings in the data
@@ -21,14 +19,6 @@ import java.util.function.Supplier;
  */
 public final class ReplicationSettingsStore {
   private static final SettingSource SOURCE = new SettingSource("POST /replication/configure");
-  private static final Set<String> STRING_FIELDS = Set.of("role", "bind_address", "master_address");
-  private static final ObjectMapper JSON = new ObjectMapper();
-
-  /**
-   * The response body of {@code POST /replication/configure}. The record's component names are the
-   * JSON field names.
-   */
-  public record Reply(boolean success, String role, String message) {}
 
   private final NodeConfig config;
   private final Supplier<Optional<ReplicationRole>> currentRole;
@@ -49,16 +39,15 @@ public final class ReplicationSettingsStore {
   /**
    * Validates the configuration that the next start would use, and durably saves the settings.
    *
-   * @param json a JSON object with {@code role} and optionally other {@link
-   *     CompatibilityAliases#FIELDS}
    * @throws ConfigException if the settings are invalid; it lists all problems, and nothing is
    *     saved
    * @throws UncheckedIOException if the data directory cannot be written
    */
-  public synchronized Reply configure(String json) {
+  public synchronized ReplicationConfigured configure(
+      io.quorate.proto.v1.ReplicationSettings request) {
     List<String> problems = new ArrayList<>();
     Optional<ReplicationRole> current = currentRole.get();
-    List<RawSettingValue> fields = parseFields(json, current, problems);
+    List<RawSettingValue> fields = parseFields(request, current, problems);
     throwIfAny(problems);
     ResolvedSettings next = SettingResolver.resolve(config.sources(), fields);
     Map<String, RawSettingValue> configured = CompatibilityAliases.resolve(fields, problems);
@@ -75,57 +64,48 @@ public final class ReplicationSettingsStore {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return new Reply(
-        true,
-        current.orElse(next.get(ReplicationSettings.ROLE)) == ReplicationRole.PRIMARY
-            ? "Master"
-            : "Replica",
-        "Replication configured successfully. Server restart required.");
+    boolean primary = current.orElse(next.get(ReplicationSettings.ROLE)) == ReplicationRole.PRIMARY;
+    return ReplicationConfigured.newBuilder()
+        .setRole(primary ? "primary" : "replica")
+        .setMessage("Replication configured successfully. Server restart required.")
+        .build();
   }
 
-  private List<RawSettingValue> parseFields(
-      String json, Optional<ReplicationRole> current, List<String> problems) {
-    JsonNode body;
-    try {
-      body = JSON.readTree(json);
-    } catch (JsonProcessingException e) {
-      problems.add("not valid JSON: " + e.getOriginalMessage());
-      return List.of();
-    }
-    if (!body.isObject()) {
-      problems.add("expected a JSON object, found " + body);
-      return List.of();
-    }
-    switch (body.path("role").asText()) {
+  private static List<RawSettingValue> parseFields(
+      io.quorate.proto.v1.ReplicationSettings request,
+      Optional<ReplicationRole> current,
+      List<String> problems) {
+    switch (request.getRole()) {
       case "master", "primary" -> {
         checkRoleUnchanged(current, ReplicationRole.PRIMARY, problems);
-        if (!body.path("master_address").asText().isEmpty()) {
+        if (!request.getPrimaryAddress().isEmpty()) {
           problems.add("master_address: must not be set on the primary");
         }
       }
       case "replica" -> checkRoleUnchanged(current, ReplicationRole.REPLICA, problems);
       default ->
-          problems.add("role: expected \"master\" or \"replica\", found " + body.path("role"));
+          problems.add(
+              "role: expected \"master\" or \"replica\", found \"%s\""
+                  .formatted(request.getRole()));
     }
-    List<RawSettingValue> fields = new ArrayList<>();
-    for (Map.Entry<String, JsonNode> field : body.properties()) {
-      String name = CompatibilityAliases.FIELDS.get(field.getKey());
-      boolean isText = STRING_FIELDS.contains(field.getKey());
-      if (name == null) {
-        problems.add(
-            "%s: unknown field; valid fields are %s"
-                .formatted(
-                    field.getKey(),
-                    String.join(", ", new TreeSet<>(CompatibilityAliases.FIELDS.keySet()))));
-      } else if (isText ? !field.getValue().isTextual() : !field.getValue().isIntegralNumber()) {
-        problems.add(
-            "%s: expected %s, found %s"
-                .formatted(field.getKey(), isText ? "a string" : "an integer", field.getValue()));
-      } else {
-        fields.add(new RawSettingValue(name, field.getValue().asText(), SOURCE));
-      }
-    }
-    return fields;
+    return Stream.of(
+            field("role", request.getRole()),
+            field("bind_address", request.getBindAddress()),
+            field("master_address", request.getPrimaryAddress()),
+            field("heartbeat_interval", request.getHeartbeatIntervalS()),
+            field("log_size", request.getLogSize()),
+            field("reconnect_interval", request.getReconnectIntervalS()))
+        .filter(field -> !field.text().isEmpty())
+        .toList();
+  }
+
+  private static RawSettingValue field(String name, long value) {
+    return field(name, value == 0 ? "" : String.valueOf(value));
+  }
+
+  private static RawSettingValue field(String name, String text) {
+    String setting = Objects.requireNonNull(CompatibilityAliases.FIELDS.get(name));
+    return new RawSettingValue(setting, text, SOURCE);
   }
 
   private static <T> void checkNotOverridden(

@@ -2,7 +2,6 @@ package io.quorate.server.grpc;
 
 import static io.quorate.server.security.Rule.AUTHENTICATED;
 import static io.quorate.server.security.Rule.CLUSTER_ADMIN;
-import static io.quorate.server.security.Rule.CLUSTER_READ;
 import static io.quorate.server.security.Rule.PUBLIC;
 import static io.quorate.server.security.Rule.UNCONFIRMED_ADMIN;
 
@@ -17,8 +16,6 @@ import io.grpc.health.v1.HealthGrpc;
 import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.NodeGrpc;
-import io.quorate.proto.v1.AuthGrpc;
-import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.LockGrpc;
@@ -35,7 +32,9 @@ import io.quorate.server.security.ClientLimiter;
 import io.quorate.server.security.Rule;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks every call against the rule of its method and the caller's limits, before the service or
@@ -44,6 +43,7 @@ import java.util.stream.Stream;
  * certificate of a node or mirror instead. An {@code RpcService} makes these checks itself, for
  * both ports.
  *
+ * @param adminRules returns the rule of an administrative method, given its full name
  * @param dataCalls counts the open calls for data, apart from watches and lock requests
  * @param healthWatches counts the health watches, which need no credentials
  * @param adminCalls counts the other calls, each of which may occupy a thread
@@ -51,6 +51,7 @@ import java.util.stream.Stream;
 record AuthorizationInterceptor(
     Authorizer authorizer,
     GrpcErrorMapper errors,
+    Function<String, @Nullable Rule> adminRules,
     ClientLimiter dataCalls,
     ClientLimiter healthWatches,
     ClientLimiter adminCalls)
@@ -67,49 +68,14 @@ record AuthorizationInterceptor(
                   ServerReflectionGrpc.getServerReflectionInfoMethod(),
                   LockGrpc.getAcquireMethod(),
                   LockGrpc.getReleaseMethod(),
-                  AuthGrpc.getWhoAmIMethod(),
                   KvGrpc.getStreamMethod(),
                   KvGrpc.getWriteMethod(),
                   KvGrpc.getReadMethod(),
                   WatchGrpc.getWatchMethod()))
+          .putAll(rule(CLUSTER_ADMIN, SnapshotsGrpc.getOpenMethod()))
           .putAll(
               rule(
-                  CLUSTER_READ,
-                  ClusterGrpc.getStatusMethod(),
-                  ClusterGrpc.getMeasureDiskMethod(),
-                  ClusterGrpc.getLocalStatusMethod(),
-                  ClusterGrpc.getElectionsMethod(),
-                  ClusterGrpc.getTopMethod(),
-                  ClusterGrpc.getClientsMethod(),
-                  ClusterGrpc.getWatchesMethod(),
-                  ClusterGrpc.getOkToStopMethod()))
-          .putAll(
-              rule(
-                  CLUSTER_ADMIN,
-                  ClusterGrpc.getCompactDiskMethod(),
-                  ClusterGrpc.getConfigureReplicationMethod(),
-                  SnapshotsGrpc.getOpenMethod()))
-          .putAll(
-              rule(
-                  UNCONFIRMED_ADMIN,
-                  AuthGrpc.getGetPolicyMethod(),
-                  AuthGrpc.getChangePolicyMethod(),
-                  ClusterGrpc.getTransferLeadershipMethod(),
-                  ClusterGrpc.getStepDownMethod(),
-                  ClusterGrpc.getIsolateLeaderMethod(),
-                  ClusterGrpc.getAddNodeMethod(),
-                  ClusterGrpc.getRemoveNodeMethod(),
-                  ClusterGrpc.getPromoteNodeMethod(),
-                  ClusterGrpc.getDemoteNodeMethod(),
-                  ClusterGrpc.getDrainNodeMethod(),
-                  ClusterGrpc.getPromoteReplicaMethod(),
-                  ClusterGrpc.getSetReplicationModeMethod(),
-                  ClusterGrpc.getRollbacksMethod(),
-                  ClusterGrpc.getResyncMethod(),
-                  ClusterGrpc.getScrubMethod(),
-                  ClusterGrpc.getPromoteMirrorMethod(),
-                  SnapshotsGrpc.getReadMethod(),
-                  SnapshotsGrpc.getCloseMethod()))
+                  UNCONFIRMED_ADMIN, SnapshotsGrpc.getReadMethod(), SnapshotsGrpc.getCloseMethod()))
           .buildOrThrow();
 
   /** Probes, which must not fail, and the methods whose services limit the open calls. */
@@ -119,10 +85,15 @@ record AuthorizationInterceptor(
           WatchGrpc.getWatchMethod().getFullMethodName(),
           LockGrpc.getAcquireMethod().getFullMethodName());
 
-  AuthorizationInterceptor(Authorizer authorizer, GrpcErrorMapper errors, int maxConnections) {
+  AuthorizationInterceptor(
+      Authorizer authorizer,
+      GrpcErrorMapper errors,
+      Function<String, @Nullable Rule> adminRules,
+      int maxConnections) {
     this(
         authorizer,
         errors,
+        adminRules,
         ClientLimiter.ofCalls("open calls", DATA_CALL_BYTES),
         ClientLimiter.ofHealthWatches(maxConnections),
         ClientLimiter.ofCalls("administrative calls", ADMIN_CALL_BYTES));
@@ -155,7 +126,7 @@ record AuthorizationInterceptor(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     MethodDescriptor<Q, R> method = call.getMethodDescriptor();
     String action = method.getFullMethodName();
-    Rule rule = RULES.get(action);
+    Rule rule = RULES.containsKey(action) ? RULES.get(action) : adminRules.apply(action);
     if (NodeGrpc.SERVICE_NAME.equals(method.getServiceName())
         || LogShippingGrpc.SERVICE_NAME.equals(method.getServiceName())
         || GrpcRpcCall.serves(method)

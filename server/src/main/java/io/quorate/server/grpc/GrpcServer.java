@@ -1,5 +1,6 @@
 package io.quorate.server.grpc;
 
+import com.google.common.collect.Multimaps;
 import io.grpc.BindableService;
 import io.grpc.Metadata;
 import io.grpc.Server;
@@ -12,6 +13,8 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.v1.GroupIdentity;
+import io.quorate.server.admin.AdminCall;
+import io.quorate.server.admin.AdminServices;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.ClientLimits;
@@ -31,6 +34,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -124,7 +128,9 @@ public final class GrpcServer {
             .addStreamTracerFactory(InboundMemoryLimit.FACTORY)
             // The interceptor that is added last sees a call first.
             .intercept(groupHeader)
-            .intercept(new AuthorizationInterceptor(authorizer, errors, affordable.total()))
+            .intercept(
+                new AuthorizationInterceptor(
+                    authorizer, errors, registry::adminRule, affordable.total()))
             .intercept(new CallerInterceptor(security))
             .addService(health.getHealthService())
             .addService(ProtoReflectionServiceV1.newInstance())
@@ -148,6 +154,15 @@ public final class GrpcServer {
    */
   public void add(BindableService service) {
     registry.add(service);
+  }
+
+  /** Registers the services that consist of the given administrative calls. */
+  public void addAdmin(List<AdminCall<?, ?>> calls, AdminServices node) {
+    registry.declare(calls);
+    Multimaps.index(calls, call -> Objects.requireNonNull(call.method().getServiceName()))
+        .asMap()
+        .values()
+        .forEach(all -> add(new AdminService(List.copyOf(all), node, new UnaryReplies(errors))));
   }
 
   /** Serves an additional protocol, which {@link #suspend} does not affect. */

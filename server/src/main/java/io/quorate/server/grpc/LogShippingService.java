@@ -1,6 +1,5 @@
 package io.quorate.server.grpc;
 
-import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.proto.internal.v1.LogShippingGrpc;
@@ -10,12 +9,9 @@ import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.shipping.LogShipper;
 import io.quorate.server.shipping.TailStream;
-import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -58,27 +54,8 @@ public final class LogShippingService extends LogShippingGrpc.LogShippingImplBas
 
   @Override
   public void status(StatusRequest request, StreamObserver<ClusterStatus> reply) {
-    ((ServerCallStreamObserver<ClusterStatus>) reply).setOnCancelHandler(() -> {});
-    var limit = Context.current().getDeadline();
-    Deadline deadline =
-        Deadline.after(
-            limit == null
-                ? Deadline.DEFAULT
-                : Duration.ofNanos(limit.timeRemaining(TimeUnit.NANOSECONDS)));
-    try {
-      NodeThreads.whenDone(
-          shipper.get().upstream().clusterStatus(request, deadline),
-          (status, failure) -> {
-            if (failure != null) {
-              reply.onError(errors.toStatus(failure));
-            } else {
-              reply.onNext(status);
-              reply.onCompleted();
-            }
-          });
-    } catch (RequestException e) {
-      reply.onError(errors.toStatus(e));
-    }
+    Deadline deadline = AdminService.deadline(Deadline.DEFAULT);
+    new UnaryReplies(errors).send(reply, () -> shipper.get().upstream().clusterStatus(deadline));
   }
 
   private record Sink(ServerCallStreamObserver<TailResponse> call) implements TailStream.Sink {

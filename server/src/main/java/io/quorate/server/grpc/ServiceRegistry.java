@@ -16,12 +16,15 @@ import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.LockGrpc;
 import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.proto.v1.WatchGrpc;
+import io.quorate.server.admin.AdminCall;
+import io.quorate.server.admin.AdminCallTable;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.peer.SnapshotRequester.Kind;
 import io.quorate.server.rpc.GroupIdentityInterceptor;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.rpc.RpcMethod;
 import io.quorate.server.rpc.RpcService;
+import io.quorate.server.security.Rule;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -41,6 +44,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ServiceRegistry extends HandlerRegistry {
   private final Map<String, ServerServiceDefinition> services = new ConcurrentHashMap<>();
+  private final Map<String, AdminCall<?, ?>> adminCalls = new ConcurrentHashMap<>();
   private final Set<String> nonBlocking = ConcurrentHashMap.newKeySet();
   private final Map<String, ServerMethodDefinition<?, ?>> rejectingMethods;
   private final GrpcErrorMapper errors;
@@ -56,6 +60,7 @@ final class ServiceRegistry extends HandlerRegistry {
   ServiceRegistry(GrpcErrorMapper errors, Supplier<String> unavailableReason) {
     this.errors = errors;
     this.unavailableReason = unavailableReason;
+    declare(AdminCallTable.all());
     this.rejectingMethods =
         Stream.of(
                 KvGrpc.getServiceDescriptor(),
@@ -93,6 +98,16 @@ final class ServiceRegistry extends HandlerRegistry {
     suspended = false;
   }
 
+  void declare(List<AdminCall<?, ?>> calls) {
+    calls.forEach(call -> adminCalls.put(call.method().getFullMethodName(), call));
+  }
+
+  /** Returns the access rule of an administrative call, or null for any other method. */
+  @Nullable Rule adminRule(String method) {
+    AdminCall<?, ?> call = adminCalls.get(method);
+    return call == null ? null : call.rule();
+  }
+
   void extend(RpcService service) {
     extension = service;
   }
@@ -122,19 +137,12 @@ final class ServiceRegistry extends HandlerRegistry {
         : found;
   }
 
-  /**
-   * Returns whether the gRPC method stays available while client calls are rejected. A member that
-   * is waiting for a new primary must still accept the administrative requests that recover the
-   * cluster: promotion, resync, rollback, backup and disk usage.
-   */
-  private static boolean isAlwaysServed(String service, String method) {
+  /** Returns whether the gRPC method stays available while client calls are rejected. */
+  private boolean isAlwaysServed(String service, String method) {
+    AdminCall<?, ?> call = adminCalls.get(method);
     return service.equals(NodeGrpc.SERVICE_NAME)
         || service.equals(SnapshotsGrpc.SERVICE_NAME)
-        || method.equals(ClusterGrpc.getPromoteReplicaMethod().getFullMethodName())
-        || method.equals(ClusterGrpc.getPromoteMirrorMethod().getFullMethodName())
-        || method.equals(ClusterGrpc.getMeasureDiskMethod().getFullMethodName())
-        || method.equals(ClusterGrpc.getResyncMethod().getFullMethodName())
-        || method.equals(ClusterGrpc.getRollbacksMethod().getFullMethodName());
+        || (call != null && call.alwaysServed());
   }
 
   private <Q, R> ServerMethodDefinition<Q, R> rejectingMethod(MethodDescriptor<Q, R> method) {

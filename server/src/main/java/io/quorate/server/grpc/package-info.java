@@ -1,7 +1,7 @@
 /**
  * The node's gRPC server. Each service adapts protobuf messages to the interfaces {@link
- * io.quorate.server.api.WriteApi}, {@link io.quorate.server.api.ReadApi} and {@link
- * io.quorate.server.api.ClusterApi}.
+ * io.quorate.server.api.WriteApi} and {@link io.quorate.server.api.ReadApi}, or to the entries of
+ * {@link io.quorate.server.admin.AdminCallTable}.
  *
  * <p>Threading: a {@link io.quorate.server.grpc.NonBlockingService} is called on Netty's event
  * loops, and all other services run on platform threads that may block. A client stream is

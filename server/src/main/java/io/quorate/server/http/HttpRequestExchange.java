@@ -12,7 +12,7 @@ import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.concurrent.NodeThreads;
-import io.quorate.server.http.route.AdminCalls;
+import io.quorate.server.http.route.AdminRequestExecutor;
 import io.quorate.server.http.route.ApiCall;
 import io.quorate.server.http.route.ApiJson;
 import io.quorate.server.http.route.CallOptions;
@@ -305,7 +305,7 @@ final class HttpRequestExchange {
     Supplier<CompletableFuture<A>> handler = () -> route.handler().handle(fields, call);
     CompletableFuture<A> result =
         route.rule() == Rule.CLUSTER_ADMIN
-            ? AdminCalls.run(() -> config.access().confirm(route, caller))
+            ? AdminRequestExecutor.run(() -> config.access().confirm(route, caller))
                 .thenCompose(_ -> handler.get())
             : AsyncCalls.call(handler);
     if (route.rule().isAdmin()) {

@@ -3,9 +3,8 @@ package io.quorate.server.http;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.server.api.AuthApi;
+import io.quorate.server.admin.AdminServices;
 import io.quorate.server.api.BackupApi;
-import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.LockApi;
@@ -14,7 +13,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.health.NodeHealth;
 import io.quorate.server.http.compat.KvRoutes;
 import io.quorate.server.http.compat.ReplicationRoutes;
-import io.quorate.server.http.route.AdminCalls;
+import io.quorate.server.http.route.AdminRequestExecutor;
 import io.quorate.server.http.route.KvRequestExecutor;
 import io.quorate.server.http.route.Route;
 import io.quorate.server.http.v1.AuthRoutes;
@@ -34,7 +33,6 @@ import io.quorate.server.http.v1.TransactionRoutes;
 import io.quorate.server.http.v1.UsageRoutes;
 import io.quorate.server.http.v1.WatchRoutes;
 import io.quorate.server.rpc.GrpcErrorMapper;
-import io.quorate.server.rpc.NodeHandlers;
 import io.quorate.server.rpc.RpcService;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.Rule;
@@ -57,7 +55,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HttpServer implements AutoCloseable {
   private final HttpConfig config;
-  private final KvAndClusterApiHolder group;
+  private final ClientApiHolder group;
   private final List<Route<?, ?>> routes = new ArrayList<>();
   private final WatchRoutes watches = new WatchRoutes();
   private final BiFunction<HttpConfig, KvRequestExecutor, ExchangeHandler> newHandler;
@@ -68,9 +66,9 @@ public final class HttpServer implements AutoCloseable {
 
   /** Creates the server without binding its port. */
   public HttpServer(
-      HttpConfig config, GrpcErrorMapper errors, NodeHealth health, NodeHandlers handlers) {
+      HttpConfig config, GrpcErrorMapper errors, NodeHealth health, AdminServices node) {
     this.config = config;
-    this.group = new KvAndClusterApiHolder(health::notServingMessage);
+    this.group = new ClientApiHolder(health::notServingMessage);
     Supplier<NodeStatus> status = health::status;
     var roles = new RoleProbes(health);
     routes.addAll(
@@ -143,13 +141,13 @@ public final class HttpServer implements AutoCloseable {
     routes.addAll(CollectionRoutes.all());
     routes.addAll(DocumentWriteRoutes.all());
     routes.addAll(DocumentReadRoutes.all());
-    AdminCalls admin = new AdminCalls(group::cluster, handlers, status);
+    var admin = new AdminRequestExecutor(node, group::requireServing, status);
     routes.addAll(new ClusterRoutes(admin).all());
     routes.addAll(new LoadRoutes(admin).all());
     routes.addAll(new MemberRoutes(admin).all());
     routes.addAll(new NodeRoutes(admin).all());
     routes.addAll(new BackupRoutes(() -> backups, config.access().authorizer()).all());
-    routes.addAll(new AuthRoutes(group::auth, config.access().authorizer()).all());
+    routes.addAll(new AuthRoutes(admin).all());
     routes.addAll(new DebugRoutes(config.settings()).all());
     routes.addAll(
         new ReplicationRoutes(admin, config.replicationAddress(), config.replicationLogSize())
@@ -171,7 +169,7 @@ public final class HttpServer implements AutoCloseable {
             ObjectNode.class,
             () -> OpenApi.of(routes, status.get().getVersion())));
     Router router = Router.withIndex(routes);
-    var redirects = new LeaderRedirects(group::cluster, status);
+    var redirects = new LeaderRedirects(admin);
     this.newHandler =
         (own, executor) ->
             new ExchangeHandler(router, own, new HttpErrors(errors), executor, redirects);
@@ -274,8 +272,8 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /** Enables the key-value and cluster endpoints. Called once the node's Raft group is running. */
-  public void serve(KvApi keys, ClusterApi cluster, AuthApi auth) {
-    group.set(keys, cluster, auth);
+  public void serve(KvApi keys) {
+    group.set(keys);
   }
 
   /** Serves an additional protocol as JSON, which {@link #suspend} does not affect. */

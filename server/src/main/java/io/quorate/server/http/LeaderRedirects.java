@@ -7,16 +7,14 @@ import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.Outcome;
-import io.quorate.proto.v1.StatusRequest;
-import io.quorate.server.api.ClusterApi;
+import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
-import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.http.route.AdminRequestExecutor;
 import io.quorate.server.rpc.AsyncCalls;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 
 /**
  * Finds the HTTP address to which a replica, mirror or witness redirects a request that it cannot
@@ -29,16 +27,14 @@ final class LeaderRedirects {
   /** How long a result is reused. Obtaining the status queries every member. */
   private static final Duration CACHE_TIME = Duration.ofSeconds(5);
 
-  private final Supplier<ClusterApi> cluster;
-  private final Supplier<NodeStatus> self;
+  private final AdminRequestExecutor admin;
 
   /** The HTTP addresses of leaders, by their gRPC addresses. */
   private final LoadingCache<String, CompletableFuture<Optional<String>>> addresses =
       CacheBuilder.newBuilder().expireAfterWrite(CACHE_TIME).build(CacheLoader.from(this::lookUp));
 
-  LeaderRedirects(Supplier<ClusterApi> cluster, Supplier<NodeStatus> self) {
-    this.cluster = cluster;
-    this.self = self;
+  LeaderRedirects(AdminRequestExecutor admin) {
+    this.admin = admin;
   }
 
   /**
@@ -63,10 +59,9 @@ final class LeaderRedirects {
   }
 
   private CompletableFuture<Optional<String>> findInStatus(String leader) {
-    String ownId = self.get().getNodeId();
-    return cluster
-        .get()
-        .status(StatusRequest.getDefaultInstance(), RequestContext.internal(STATUS_TIMEOUT))
+    String ownId = admin.self().get().getNodeId();
+    return admin
+        .status(Deadline.after(STATUS_TIMEOUT))
         .thenApply(
             status ->
                 status.getNodesList().stream()

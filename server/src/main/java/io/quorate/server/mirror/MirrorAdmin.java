@@ -1,52 +1,27 @@
 package io.quorate.server.mirror;
 
-import io.quorate.proto.v1.AddNodeRequest;
-import io.quorate.proto.v1.AuthChange;
 import io.quorate.proto.v1.AuthPolicy;
-import io.quorate.proto.v1.ChangePolicyReply;
 import io.quorate.proto.v1.ClusterStatus;
-import io.quorate.proto.v1.DirectoryUsage;
 import io.quorate.proto.v1.ElectionList;
-import io.quorate.proto.v1.ElectionsRequest;
-import io.quorate.proto.v1.IsolateLeaderReply;
-import io.quorate.proto.v1.IsolateLeaderRequest;
-import io.quorate.proto.v1.LeaderChange;
-import io.quorate.proto.v1.MembershipReply;
-import io.quorate.proto.v1.NodeRequest;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.proto.v1.OkToStopReply;
 import io.quorate.proto.v1.PromoteMirrorReply;
 import io.quorate.proto.v1.PromoteMirrorRequest;
-import io.quorate.proto.v1.PromotionReply;
-import io.quorate.proto.v1.PromotionRequest;
-import io.quorate.proto.v1.ResyncReply;
-import io.quorate.proto.v1.ResyncRequest;
-import io.quorate.proto.v1.RollbackReply;
-import io.quorate.proto.v1.RollbackRequest;
-import io.quorate.proto.v1.ScrubReport;
-import io.quorate.proto.v1.ScrubRequest;
-import io.quorate.proto.v1.StatusRequest;
-import io.quorate.proto.v1.StepDownRequest;
 import io.quorate.proto.v1.TopologyNode;
-import io.quorate.proto.v1.TransferRequest;
-import io.quorate.server.api.AuthApi;
+import io.quorate.server.admin.AdminServices;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.ClusterActivity;
-import io.quorate.server.api.ClusterApi;
+import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
-import io.quorate.server.api.LoadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.StateMachineClusterRegistry;
 import io.quorate.server.cluster.admin.ActivityService;
-import io.quorate.server.cluster.admin.AuthAdmin;
 import io.quorate.server.cluster.admin.LoadService;
 import io.quorate.server.cluster.admin.MemberResponses;
 import io.quorate.server.cluster.election.ElectionRecorder;
-import io.quorate.server.config.ReplicationSettingsStore;
 import io.quorate.server.metrics.ActivityHistory;
+import io.quorate.server.replication.rollback.RollbackStore;
 import io.quorate.server.request.load.LoadTracker;
-import io.quorate.server.rpc.NodeHandlers;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.CommandText;
 import io.quorate.server.storage.disk.DirectoryMeter;
@@ -56,11 +31,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Serves the administrative calls on a mirror. A mirror reports status, elections, its own activity
- * and rollbacks, and the access control policy, and it can be promoted. It refuses everything else,
- * because its certificate may not change the cluster.
+ * Provides a mirror's components to the administrative calls. A mirror refuses the calls that need
+ * a member, because its certificate may not change the cluster.
  */
-final class MirrorAdmin implements ClusterApi, AuthApi, NodeHandlers {
+final class MirrorAdmin implements AdminServices {
   private final MirrorContext mirror;
   private final MirrorStatusReporter reporter;
   private final MirrorSource source;
@@ -68,7 +42,7 @@ final class MirrorAdmin implements ClusterApi, AuthApi, NodeHandlers {
   private final MirrorPromoter promoter;
   private final ActivityHistory activity;
   private final DirectoryMeter disk;
-  private final LoadApi load;
+  private final LoadService load;
   private final Authorizer authorizer;
 
   MirrorAdmin(
@@ -100,9 +74,9 @@ final class MirrorAdmin implements ClusterApi, AuthApi, NodeHandlers {
   }
 
   @Override
-  public CompletableFuture<ClusterStatus> status(StatusRequest request, RequestContext context) {
+  public CompletableFuture<ClusterStatus> status(Deadline deadline) {
     return source
-        .clusterStatus(context.deadline())
+        .clusterStatus(deadline)
         .thenApply(ClusterStatus::toBuilder)
         .exceptionally(
             failure ->
@@ -114,24 +88,23 @@ final class MirrorAdmin implements ClusterApi, AuthApi, NodeHandlers {
   }
 
   @Override
-  public CompletableFuture<NodeStatus> localStatus(StatusRequest request, RequestContext context) {
-    return CompletableFuture.completedFuture(reporter.status());
+  public NodeStatus localStatus() {
+    return reporter.status();
   }
 
   @Override
-  public CompletableFuture<ElectionList> elections(
-      ElectionsRequest request, RequestContext context) {
-    var registry = new StateMachineClusterRegistry(mirror.state().local()::view);
-    return CompletableFuture.completedFuture(ElectionRecorder.list(registry, request.getLimit()));
+  public ElectionList elections(int limit) {
+    return ElectionRecorder.list(
+        new StateMachineClusterRegistry(mirror.state().local()::view), limit);
   }
 
   @Override
-  public LoadApi load() {
+  public LoadService load() {
     return load;
   }
 
   @Override
-  public CompletableFuture<ClusterActivity> activity(Duration window, RequestContext context) {
+  public CompletableFuture<ClusterActivity> activity(Duration window, Deadline deadline) {
     List<String> members =
         source.topology().getNodesList().stream().map(TopologyNode::getName).toList();
     return CompletableFuture.completedFuture(
@@ -140,12 +113,12 @@ final class MirrorAdmin implements ClusterApi, AuthApi, NodeHandlers {
 
   @Override
   public CompletableFuture<AuthPolicy> policy(RequestContext call) {
-    return reads.authPolicy(call).thenApply(AuthAdmin::withoutHashes);
+    return reads.authPolicy(call);
   }
 
   @Override
-  public RollbackReply rollbacks(RollbackRequest request, Caller caller) {
-    return mirror.rollbacks().handle(request, caller, authorizer);
+  public RollbackStore rollbacks() {
+    return mirror.rollbacks();
   }
 
   @Override
@@ -163,108 +136,26 @@ final class MirrorAdmin implements ClusterApi, AuthApi, NodeHandlers {
     return promoter.promote(request);
   }
 
-  private RequestException refusal() {
+  @Override
+  public AdminServices.Member asMember() {
     String leader = source.topology().getLeader();
-    return RequestException.refused(
+    throw RequestException.refused(
         "%s is a mirror, not a member of the cluster; send this request to a member%s"
             .formatted(mirror.config().nodeName(), leader.isEmpty() ? "" : ", such as " + leader));
   }
 
   @Override
-  public CompletableFuture<ChangePolicyReply> change(AuthChange change, RequestContext call) {
-    throw refusal();
+  public Authorizer authorizer() {
+    return authorizer;
   }
 
   @Override
-  public CompletableFuture<LeaderChange> transferLeadership(
-      TransferRequest request, RequestContext context) {
-    throw refusal();
+  public DirectoryMeter disk() {
+    return disk;
   }
 
   @Override
-  public CompletableFuture<IsolateLeaderReply> isolateLeader(
-      IsolateLeaderRequest request, RequestContext context) {
-    throw refusal();
-  }
-
-  @Override
-  public CompletableFuture<LeaderChange> stepDown(StepDownRequest request, RequestContext context) {
-    throw refusal();
-  }
-
-  @Override
-  public CompletableFuture<NodeStatus> memberStatus(String member, RequestContext context) {
-    throw refusal();
-  }
-
-  @Override
-  public CompletableFuture<RollbackReply> memberRollbacks(
-      String member, RollbackRequest request, RequestContext context) {
-    throw refusal();
-  }
-
-  @Override
-  public CompletableFuture<MembershipReply> addNode(
-      AddNodeRequest request, RequestContext context) {
-    throw refusal();
-  }
-
-  @Override
-  public CompletableFuture<MembershipReply> removeNode(
-      NodeRequest request, RequestContext context) {
-    throw refusal();
-  }
-
-  @Override
-  public CompletableFuture<MembershipReply> promoteNode(
-      NodeRequest request, RequestContext context) {
-    throw refusal();
-  }
-
-  @Override
-  public CompletableFuture<MembershipReply> demoteNode(
-      NodeRequest request, RequestContext context) {
-    throw refusal();
-  }
-
-  @Override
-  public CompletableFuture<MembershipReply> drainNode(NodeRequest request, RequestContext context) {
-    throw refusal();
-  }
-
-  @Override
-  public CompletableFuture<OkToStopReply> okToStop(NodeRequest request, RequestContext context) {
-    throw refusal();
-  }
-
-  @Override
-  public CompletableFuture<ScrubReport> scrub(ScrubRequest request, RequestContext context) {
-    throw refusal();
-  }
-
-  @Override
-  public ReplicationSettingsStore.Reply configure(String json) {
-    throw refusal();
-  }
-
-  @Override
-  public PromotionReply promote(PromotionRequest request, Caller caller) {
-    throw refusal();
-  }
-
-  @Override
-  public DirectoryUsage measureDisk() {
-    return disk.measure();
-  }
-
-  @Override
-  public DirectoryUsage compactDisk() {
+  public void compact() {
     StateCompactor.compact(mirror.state().local(), mirror.disk()::usage);
-    return disk.measure();
-  }
-
-  @Override
-  public ResyncReply resync(ResyncRequest request, Caller caller) {
-    throw refusal();
   }
 }

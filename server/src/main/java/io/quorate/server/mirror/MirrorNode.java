@@ -5,8 +5,6 @@ import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.WatchRequest;
 import io.quorate.proto.v1.WriteReply;
-import io.quorate.server.api.AuthApi;
-import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
@@ -65,7 +63,6 @@ public final class MirrorNode extends AbstractNode {
   private final MirrorSource source;
   private final MirrorReads reads;
   private final WatchManager watches;
-  private final MirrorAdmin admin;
   private final MirrorPromoter promoter;
   private final Metrics metrics;
   private final ActivityHistory activity;
@@ -118,7 +115,7 @@ public final class MirrorNode extends AbstractNode {
       this.reads = new MirrorReads(state, pipeline.reader());
       this.watches = pipeline.watches();
       this.activity = metrics.newActivityHistory();
-      this.admin = new MirrorAdmin(context, source, reads, promoter, activity, load, authorizer);
+      var admin = new MirrorAdmin(context, source, reads, promoter, activity, load, authorizer);
       SnapshotServer snapshots =
           resources.add(new SnapshotServer(dataDir, state::snapshots, TransferConfig.of(config)));
       this.servers = new NodeServers(this, authorizer, reporter, admin);
@@ -127,7 +124,6 @@ public final class MirrorNode extends AbstractNode {
           this::shipper,
           false,
           new PeerVerifier(security, List::of, authorizer::deniedPeer));
-      servers.serveCluster(this::clusterApi);
     } catch (IOException | RuntimeException e) {
       resources.close();
       throw e;
@@ -149,16 +145,6 @@ public final class MirrorNode extends AbstractNode {
   @Override
   protected NodeServers servers() {
     return servers;
-  }
-
-  @Override
-  public AuthApi authApi() {
-    return admin;
-  }
-
-  @Override
-  public ClusterApi clusterApi() {
-    return admin;
   }
 
   MirrorSource source() {
@@ -250,7 +236,7 @@ public final class MirrorNode extends AbstractNode {
     if (!source.confirmsReads()) {
       api = new KvApi(api.writes(), new MirrorReads.EventualByDefault(api.reads()), api.watches());
     }
-    servers.serveClients(api, admin, admin, reporter, _ -> 0);
+    servers.serveClients(api, reporter, _ -> 0);
     resources.add(
         () -> {
           watches.close();

@@ -4,7 +4,6 @@ import io.quorate.proto.internal.v1.TailReadIndexReply;
 import io.quorate.proto.internal.v1.UpstreamInfo;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Consistency;
-import io.quorate.proto.v1.StatusRequest;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.RetainedLog;
@@ -82,7 +81,7 @@ record MirrorUpstream(
    * choose an upstream, and to decide whether they may replace their data with this mirror's.
    */
   @Override
-  public CompletableFuture<ClusterStatus> clusterStatus(StatusRequest request, Deadline deadline) {
+  public CompletableFuture<ClusterStatus> clusterStatus(Deadline deadline) {
     ConfirmedReadIndex latest = context.state().confirmation();
     return source
         .clusterStatus(deadline)

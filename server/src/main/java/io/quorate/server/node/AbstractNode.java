@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * of fatal errors, and the shutdown. A subclass adds its components to {@link #resources}, which
  * closes them in reverse order.
  */
-public abstract class AbstractNode implements ServerNode, PolicyConfirmation.Apis {
+public abstract class AbstractNode implements ServerNode {
   private static final Logger LOG = LoggerFactory.getLogger(AbstractNode.class);
 
   protected final NodeConfig config;
@@ -102,7 +102,7 @@ public abstract class AbstractNode implements ServerNode, PolicyConfirmation.Api
             config.get(SecuritySettings.AUDIT_MAX_BYTES),
             config.nodeName());
     AuditLog audit = resources.add(auditFile).log();
-    var confirmation = new PolicyConfirmation(config, security, this);
+    var confirmation = new PolicyConfirmation(config, security, () -> servers().admin);
     var authorizer =
         new Authorizer(
             policies::current,

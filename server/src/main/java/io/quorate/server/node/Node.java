@@ -2,8 +2,6 @@ package io.quorate.server.node;
 
 import com.google.common.base.Throwables;
 import io.quorate.proto.v1.GroupIdentity;
-import io.quorate.server.api.AuthApi;
-import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.GroupIdentities;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.StartupException;
@@ -285,7 +283,7 @@ public final class Node extends AbstractNode {
             helloClient,
             hello,
             TransferConfig.of(config),
-            admin.rollbacks,
+            admin.rollbacks(),
             snapshots,
             backups,
             archiver,
@@ -304,10 +302,6 @@ public final class Node extends AbstractNode {
     resources.add(lifecycle);
     resources.add(() -> admin.promotionAcceptor().ifPresent(PromotionAcceptor::stop));
     serving.track(lifecycle);
-    servers.serveCluster(
-        () -> {
-          throw RequestException.unavailable(serving.notServingMessage());
-        });
     EpochWatcher watcher =
         admin.enterLatestEpoch(
             new GroupPromotionParticipant(
@@ -356,25 +350,9 @@ public final class Node extends AbstractNode {
     serving.open().ifPresent(running -> running.retire(cause));
   }
 
-  @Override
-  public AuthApi authApi() {
-    return member().authApi();
-  }
-
-  @Override
-  public ClusterApi clusterApi() {
-    return member().clusterApi();
-  }
-
   /** Returns the open group, for tests that inspect the Raft member of a running node. */
   Optional<Group> group() {
     return serving.group();
-  }
-
-  private Group member() {
-    return serving
-        .member()
-        .orElseThrow(() -> RequestException.unavailable(serving.notServingMessage()));
   }
 
   private LogShipper shipper() {

@@ -2,27 +2,34 @@ package io.quorate.server.node;
 
 import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.proto.internal.v1.PromotionStepRequest;
+import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.ClusterStatus;
-import io.quorate.proto.v1.DirectoryUsage;
+import io.quorate.proto.v1.ElectionList;
 import io.quorate.proto.v1.ErrorCode;
-import io.quorate.proto.v1.LeaderSelection;
+import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.PromoteMirrorReply;
 import io.quorate.proto.v1.PromoteMirrorRequest;
 import io.quorate.proto.v1.PromotionReply;
-import io.quorate.proto.v1.PromotionRequest;
-import io.quorate.proto.v1.ResyncReply;
-import io.quorate.proto.v1.ResyncRequest;
-import io.quorate.proto.v1.RollbackReply;
-import io.quorate.proto.v1.RollbackRequest;
+import io.quorate.proto.v1.ReplicationConfigured;
+import io.quorate.proto.v1.RestoreClusterRequest;
+import io.quorate.proto.v1.SetReplicationModeRequest;
+import io.quorate.server.admin.AdminForwarder;
+import io.quorate.server.admin.AdminServices;
 import io.quorate.server.api.Caller;
+import io.quorate.server.api.ClusterActivity;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.cluster.NodeProfile;
+import io.quorate.server.cluster.admin.AuthAdmin;
+import io.quorate.server.cluster.admin.ClusterAdmin;
+import io.quorate.server.cluster.admin.LoadService;
 import io.quorate.server.cluster.bootstrap.Bootstrap;
 import io.quorate.server.cluster.election.LeadershipHooks;
 import io.quorate.server.concurrent.BlockingWaits;
 import io.quorate.server.concurrent.CloseableStack;
+import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.ReplicationSettings;
 import io.quorate.server.config.ReplicationSettingsStore;
@@ -31,13 +38,12 @@ import io.quorate.server.peer.PromotionClient;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.replication.promotion.ElectedLeaderException;
 import io.quorate.server.replication.promotion.EpochWatcher;
+import io.quorate.server.replication.promotion.Promotion;
 import io.quorate.server.replication.promotion.PromotionAcceptor;
 import io.quorate.server.replication.promotion.PromotionCoordinator;
 import io.quorate.server.replication.promotion.PromotionParticipant;
 import io.quorate.server.replication.rollback.RollbackStore;
-import io.quorate.server.rpc.NodeHandlers;
 import io.quorate.server.security.Authorizer;
-import io.quorate.server.security.CommandText;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.datadir.MirrorPromotionFile;
 import io.quorate.server.storage.disk.DirectoryMeter;
@@ -45,23 +51,24 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the administrative requests that must work even while this node's Raft group is closed.
- * These requests promote a node, resync this node's data, or access rolled-back writes and
- * replication settings. Thread-safe.
+ * Provides a member's components to the administrative calls, and owns those that must work even
+ * while its Raft group is closed: promotions, resyncs, rollbacks and replication settings.
+ * Thread-safe.
  */
-final class NodeAdmin implements NodeHandlers {
+final class NodeAdmin implements AdminServices.Member {
   private static final Logger LOG = LoggerFactory.getLogger(NodeAdmin.class);
   private static final Duration MODE_CHANGE_TIMEOUT = Duration.ofSeconds(1);
 
-  final RollbackStore rollbacks;
   final LeadershipHooks hooks;
 
+  private final RollbackStore rollbacks;
   private final ReplicationSettingsStore configurator;
   private final NodeProfile profile;
   private final DataDirectory directory;
@@ -86,7 +93,8 @@ final class NodeAdmin implements NodeHandlers {
     this.serving = serving;
     this.rollbacks = new RollbackStore(directory.directory().resolve("rollback"), profile.name());
     this.configurator = new ReplicationSettingsStore(config, serving::role);
-    this.resync = resources.add(new ResyncTask(serving, directory, config));
+    this.resync =
+        resources.add(new ResyncTask(serving, directory, config, () -> started(promotionAcceptor)));
     this.hooks =
         resources.add(
             new LeadershipHooks(
@@ -144,109 +152,135 @@ final class NodeAdmin implements NodeHandlers {
         () -> serving.member().filter(Group::allMembersFollowLeader).isPresent());
   }
 
-  @Override
-  public ReplicationSettingsStore.Reply configure(String json) {
-    return configurator.configure(json);
+  private Group group() {
+    return serving
+        .member()
+        .orElseThrow(() -> RequestException.unavailable(serving.notServingMessage()));
   }
 
   @Override
-  public RollbackReply rollbacks(RollbackRequest request, Caller caller) {
-    return rollbacks.handle(request, caller, authorizer);
+  public CompletableFuture<AuthPolicy> policy(RequestContext call) {
+    return group().policy(call);
   }
 
   @Override
-  public PromotionReply promote(PromotionRequest request, Caller caller) {
-    if (request.getDryRun() && !request.getMode().isEmpty()) {
-      throw RequestException.invalid("a mode change does not support a dry run");
-    }
-    // Without a term, the request would promote a replica instead of restoring the backup.
-    if (request.getBackupTerm() < 0
-        || (request.getBackupTerm() == 0 && request.getBackupIndex() != 0)) {
-      throw RequestException.invalid(
-          "a restore requires a positive backup_term; found " + request.getBackupTerm());
-    }
-    PromotionCoordinator promotions = promotionCoordinator;
-    String cause = serving.retiredReason().orElse(null);
-    // This node is still starting or has stopped serving. Report it as unavailable, so that the
-    // client can retry on another node.
-    if (promotions == null || cause != null) {
-      throw RequestException.unavailable(cause == null ? serving.waitingFor() : cause);
-    }
-    if (needsConfirmation(request)) {
-      authorizer.confirm(caller, commandOf(request));
-    }
-    PromotionReply reply;
+  public CompletableFuture<ClusterStatus> status(Deadline deadline) {
+    return cluster().status().cluster(deadline);
+  }
+
+  @Override
+  public NodeStatus localStatus() {
+    return group().status();
+  }
+
+  @Override
+  public ElectionList elections(int limit) {
+    return group().admin().elections().elections(limit);
+  }
+
+  @Override
+  public CompletableFuture<ClusterActivity> activity(Duration window, Deadline deadline) {
+    return group().admin().activity().cluster(window, deadline);
+  }
+
+  @Override
+  public LoadService load() {
+    return group().admin().load();
+  }
+
+  @Override
+  public AdminForwarder forwarder() {
+    return group().admin().forwarder();
+  }
+
+  @Override
+  public ClusterAdmin cluster() {
+    return group().admin().cluster();
+  }
+
+  @Override
+  public AuthAdmin auth() {
+    return group().admin().auth();
+  }
+
+  @Override
+  public Authorizer authorizer() {
+    return authorizer;
+  }
+
+  @Override
+  public RollbackStore rollbacks() {
+    return rollbacks;
+  }
+
+  @Override
+  public DirectoryMeter disk() {
+    return disk;
+  }
+
+  @Override
+  public AdminServices.Resync resync() {
+    return resync;
+  }
+
+  @Override
+  public ReplicationConfigured configure(io.quorate.proto.v1.ReplicationSettings settings) {
     try {
-      reply = promotions.promote(request);
+      return configurator.configure(settings);
+    } catch (ConfigException e) {
+      throw RequestException.invalid(String.valueOf(e.getMessage()));
+    }
+  }
+
+  @Override
+  public void requireStarted() {
+    var _ = started(promotionCoordinator);
+  }
+
+  /** Reports a node that is starting or retired as unavailable, so that clients try another. */
+  private <T> T started(@Nullable T component) {
+    if (component == null || serving.retiredReason().isPresent()) {
+      throw RequestException.unavailable(serving.waitingFor());
+    }
+    return component;
+  }
+
+  @Override
+  public PromotionReply promote(Promotion promotion, RequestContext context) {
+    try {
+      return started(promotionCoordinator).promote(promotion);
     } catch (ElectedLeaderException e) {
-      if (!onlyReplacesLeader(request)) {
+      // A forced failover to any node must not depose the leader that has just been elected.
+      boolean forcedFailover = promotion.node().isEmpty() && promotion.acceptLoss();
+      if (promotion.kind() != Promotion.Kind.REPLACE || forcedFailover) {
         throw e;
       }
-      Group group =
-          serving.member().orElseThrow(() -> RequestException.unavailable(serving.waitingFor()));
-      return PromotionByTransfer.run(group, request, e.target(), caller);
+      long epoch = group().spec().epoch();
+      return PromotionByTransfer.run(this, epoch, e.target(), promotion.dryRun(), context);
     }
-    if (!request.getMode().isEmpty()) {
-      // After a change of replication mode, the leader can be ready before the replicas that the
-      // new mode requires have started to follow it. Wait for those replicas too.
-      BlockingWaits.until(
-          () ->
-              serving
-                  .member()
-                  .map(Group::clusterStatus)
-                  .filter(ClusterStatus::getWritable)
-                  .map(ClusterStatus::getReplication)
-                  .filter(quorum -> quorum.getMembers() >= quorum.getDesiredMembers())
-                  .isPresent(),
-          Deadline.after(MODE_CHANGE_TIMEOUT));
-    }
+  }
+
+  @Override
+  public PromotionReply setMode(SetReplicationModeRequest request, Deadline deadline) {
+    PromotionReply reply = started(promotionCoordinator).setMode(request, deadline.remaining());
+    // The leader can be ready before the replicas that the new mode requires have started to
+    // follow it. Wait for those replicas too.
+    BlockingWaits.until(
+        () ->
+            serving
+                .member()
+                .map(Group::clusterStatus)
+                .filter(ClusterStatus::getWritable)
+                .map(ClusterStatus::getReplication)
+                .filter(quorum -> quorum.getMembers() >= quorum.getDesiredMembers())
+                .isPresent(),
+        Deadline.after(MODE_CHANGE_TIMEOUT));
     return reply;
   }
 
-  private static boolean onlyReplacesLeader(PromotionRequest request) {
-    // A forced failover to any node must not depose the leader that has just been elected.
-    boolean forcedFailover = request.getNode().isEmpty() && request.getAcceptLoss();
-    return request.getLeaderSelection() == LeaderSelection.SAME
-        && !forcedFailover
-        && !request.getRecovery()
-        && request.getMode().isEmpty()
-        && request.getBackupTerm() == 0;
-  }
-
-  /**
-   * A lossless promotion needs a quorum, and keeps every acknowledged revocation. The other members
-   * do not check its caller though, so it must not weaken their durability or failover.
-   */
-  private static boolean needsConfirmation(PromotionRequest request) {
-    return !request.getDryRun()
-        && (request.getAcceptLoss()
-            || request.getRecovery()
-            || !request.getMode().isEmpty()
-            || request.getLeaderSelection() == LeaderSelection.APPOINTED);
-  }
-
-  private static String commandOf(PromotionRequest request) {
-    String acceptLoss = request.getAcceptLoss() ? " --accept-loss" : "";
-    if (request.getRecovery()) {
-      return "recover quorum" + acceptLoss;
-    }
-    if (request.getBackupTerm() > 0) {
-      return restoreCommand("REPOSITORY", request.getBackupIndex());
-    }
-    if (request.getLeaderSelection() == LeaderSelection.APPOINTED) {
-      return "replication auto-failover off";
-    }
-    if (request.getMode().isEmpty()) {
-      String node = request.getNode();
-      return CommandText.of("failover", node.isEmpty() ? "" : "--to", node, "--accept-loss");
-    }
-    String quorum = request.getSyncQuorum() == 0 ? "" : " --sync-quorum " + request.getSyncQuorum();
-    return CommandText.of("replication", "mode", request.getMode()) + quorum + acceptLoss;
-  }
-
-  private static String restoreCommand(String repository, long index) {
-    return "backup restore %s --in-place --index %d --accept-loss"
-        .formatted(CommandText.quote(repository), index);
+  @Override
+  public PromotionReply restore(RestoreClusterRequest request) {
+    return started(promotionCoordinator).restore(request);
   }
 
   /** Answers a retry of the promotion that made this node a member, and refuses other requests. */
@@ -267,39 +301,11 @@ final class NodeAdmin implements NodeHandlers {
   }
 
   @Override
-  public DirectoryUsage measureDisk() {
-    return disk.measure();
-  }
-
-  @Override
-  public DirectoryUsage compactDisk() {
+  public void compact() {
     serving
         .open()
         .orElseThrow(() -> RequestException.unavailable("this node's group is not open"))
         .compact();
-    return disk.measure();
-  }
-
-  @Override
-  public ResyncReply resync(ResyncRequest request, Caller caller) {
-    // Without a repository, the request would replace this node's data with the leader's.
-    if (request.getRepository().isEmpty()
-        && (!request.getBackup().isEmpty()
-            || request.getTargetTerm() != 0
-            || request.getTargetIndex() != 0)) {
-      throw RequestException.invalid("copying a backup requires a repository");
-    }
-    PromotionAcceptor acceptor = promotionAcceptor;
-    if (acceptor == null || serving.retiredReason().isPresent()) {
-      throw RequestException.unavailable(serving.waitingFor());
-    }
-    // A copy of the leader's data needs no confirmation, because it repairs a halted node.
-    if (request.getDiscard()) {
-      authorizer.confirm(caller, CommandText.UNKNOWN);
-    } else if (!request.getRepository().isEmpty()) {
-      authorizer.confirm(caller, restoreCommand(request.getRepository(), request.getTargetIndex()));
-    }
-    return resync.handle(request, acceptor);
   }
 
   /** Returns the acceptor, or empty before {@link #enterLatestEpoch}. */

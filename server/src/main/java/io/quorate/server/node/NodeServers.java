@@ -1,7 +1,7 @@
 package io.quorate.server.node;
 
-import io.quorate.server.api.AuthApi;
-import io.quorate.server.api.ClusterApi;
+import io.quorate.server.admin.AdminCallTable;
+import io.quorate.server.admin.AdminServices;
 import io.quorate.server.api.GroupIdentities;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.TopologySource;
@@ -11,8 +11,6 @@ import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.SecuritySettings;
 import io.quorate.server.etcd.EtcdRefusal;
 import io.quorate.server.etcd.EtcdServer;
-import io.quorate.server.grpc.AuthService;
-import io.quorate.server.grpc.ClusterService;
 import io.quorate.server.grpc.GrpcLockService;
 import io.quorate.server.grpc.GrpcServer;
 import io.quorate.server.grpc.KvService;
@@ -26,7 +24,6 @@ import io.quorate.server.node.group.Group;
 import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.request.lock.LockService;
 import io.quorate.server.rpc.GrpcErrorMapper;
-import io.quorate.server.rpc.NodeHandlers;
 import io.quorate.server.rpc.RpcService;
 import io.quorate.server.security.AuthorizedKv;
 import io.quorate.server.security.Authorizer;
@@ -46,12 +43,12 @@ public final class NodeServers {
   public final GrpcServer grpc;
   public final HttpServer http;
   final NodeHealth health;
+  final AdminServices admin;
 
   private final AbstractNode node;
   private final GrpcErrorMapper errors;
   private final NodeConfig config;
   private final Authorizer authorizer;
-  private final NodeHandlers handlers;
   private final @Nullable EtcdServer etcd;
   private volatile @Nullable ClientServices clients;
 
@@ -60,17 +57,17 @@ public final class NodeServers {
 
   /** Creates the servers without opening their ports. */
   public NodeServers(
-      AbstractNode node, Authorizer authorizer, NodeHealth health, NodeHandlers handlers) {
+      AbstractNode node, Authorizer authorizer, NodeHealth health, AdminServices admin) {
     this.node = node;
     this.config = node.config;
     this.authorizer = authorizer;
     this.health = health;
-    this.handlers = handlers;
+    this.admin = admin;
     this.errors = new GrpcErrorMapper(config.nodeName());
     this.grpc =
         new GrpcServer(config, errors, health::notServingMessage, node.security, authorizer);
     this.http =
-        new HttpServer(HttpConfig.of(config, node.security, authorizer), errors, health, handlers);
+        new HttpServer(HttpConfig.of(config, node.security, authorizer), errors, health, admin);
     boolean member = node instanceof Node;
     this.etcd =
         member && config.get(EtcdSettings.ENABLED)
@@ -78,6 +75,7 @@ public final class NodeServers {
             : null;
     RpcService refusal = member ? EtcdRefusal.DISABLED : EtcdRefusal.MIRROR;
     RpcService extension = etcd == null ? refusal : etcd.service();
+    grpc.addAdmin(AdminCallTable.all(), admin);
     grpc.extend(extension);
     http.extend(extension);
   }
@@ -119,23 +117,13 @@ public final class NodeServers {
     grpc.addForPeers(new LogShippingService(shipper, errors), peers);
   }
 
-  /** Serves the gRPC Cluster service, whose {@link NodeHandlers} do not depend on the given API. */
-  public void serveCluster(Supplier<ClusterApi> api) {
-    grpc.add(new ClusterService(api, handlers, errors));
-  }
-
   /**
    * Serves client requests on both ports, with load accounting, tracing and authorization.
    *
    * @param epochOfRevision returns the epoch in which a revision was assigned, or 0 if it is
    *     unknown
    */
-  public void serveClients(
-      KvApi kv,
-      ClusterApi cluster,
-      AuthApi auth,
-      TopologySource topology,
-      LongUnaryOperator epochOfRevision) {
+  public void serveClients(KvApi kv, TopologySource topology, LongUnaryOperator epochOfRevision) {
     KvApi intercepted = kv;
     for (var interceptor : config.interceptors(KvApi.Interceptor.class)) {
       intercepted = interceptor.intercept(intercepted);
@@ -155,11 +143,9 @@ public final class NodeServers {
     grpc.add(service);
     // The interceptor counts a watch toward the rate limit, like any other call.
     grpc.add(new WatchService(overHttp, errors));
-    serveCluster(() -> cluster);
     grpc.add(new GrpcLockService(locks, errors));
-    grpc.add(new AuthService(auth, authorizer, errors));
     http.serveLocks(locks);
-    http.serve(httpApi, cluster, auth);
+    http.serve(httpApi);
   }
 
   /** Serves etcd's API, if it is on, through the request path of {@link #serveClients}. */

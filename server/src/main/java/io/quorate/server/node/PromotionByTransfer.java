@@ -3,23 +3,15 @@ package io.quorate.server.node;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.LeaderChange;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.PromotionReply;
-import io.quorate.proto.v1.PromotionRequest;
-import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.StepDownRequest;
 import io.quorate.proto.v1.TransferRequest;
-import io.quorate.server.api.Caller;
-import io.quorate.server.api.ClusterApi;
-import io.quorate.server.api.Deadline;
+import io.quorate.server.admin.AdminCallTable;
+import io.quorate.server.admin.AdminServices;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.concurrent.BlockingWaits;
-import io.quorate.server.node.group.Group;
-import io.quorate.server.rpc.CallerInterceptor;
 import io.quorate.status.NodeRole;
 import io.quorate.status.NodeState;
-import java.util.concurrent.CompletableFuture;
 
 /** Serves a promotion request with a leadership transfer, in a cluster that elects its leader. */
 final class PromotionByTransfer {
@@ -30,23 +22,21 @@ final class PromotionByTransfer {
    *
    * @param target the ID of the new leader, or an empty string for the best candidate
    */
-  static PromotionReply run(Group group, PromotionRequest request, String target, Caller caller) {
-    var call = new RequestContext(Deadline.ofRequest(request.getTimeoutMs()), caller.asRequester());
-    var reply = PromotionReply.newBuilder().setEpoch(group.spec().epoch());
-    if (request.getDryRun()) {
-      ClusterStatus status =
-          group.clusterApi().status(StatusRequest.getDefaultInstance(), call).join();
+  static PromotionReply run(
+      AdminServices node, long epoch, String target, boolean dryRun, RequestContext call) {
+    var reply = PromotionReply.newBuilder().setEpoch(epoch);
+    if (dryRun) {
+      ClusterStatus status = node.status(call.deadline()).join();
       reply.setFrom(status.getLeader()).setTo(successor(status, target));
       reply.setMessage(
           "%s will replace %s as the leader. No acknowledged writes will be lost"
               .formatted(reply.getTo(), reply.getFrom()));
     } else {
       LeaderChange change =
-          BlockingWaits.result(
-              CallerInterceptor.callAs(caller, () -> transfer(group.clusterApi(), target, call)),
-              call.deadline(),
-              Outcome.UNKNOWN,
-              "the leadership transfer");
+          target.isEmpty()
+              ? AdminCallTable.STEP_DOWN.run(node, StepDownRequest.getDefaultInstance(), call)
+              : AdminCallTable.TRANSFER_LEADERSHIP.run(
+                  node, TransferRequest.newBuilder().setTarget(target).build(), call);
       reply.setFrom(change.getPrevious()).setTo(change.getLeader());
       reply.setDone(true).setUnavailableMs(change.getDurationMs());
       reply.setMessage(
@@ -57,15 +47,6 @@ final class PromotionByTransfer {
       reply.setMessage(reply.getTo() + " is already the leader");
     }
     return reply.build();
-  }
-
-  private static CompletableFuture<LeaderChange> transfer(
-      ClusterApi api, String target, RequestContext call) {
-    int timeoutMs = Math.clamp(call.deadline().remaining().toMillis(), 1, Integer.MAX_VALUE);
-    return target.isEmpty()
-        ? api.stepDown(StepDownRequest.newBuilder().setTimeoutMs(timeoutMs).build(), call)
-        : api.transferLeadership(
-            TransferRequest.newBuilder().setTarget(target).setTimeoutMs(timeoutMs).build(), call);
   }
 
   /** Returns the name of the member that would take over, or throws if there is none. */

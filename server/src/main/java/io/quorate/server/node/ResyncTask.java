@@ -4,7 +4,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.ResyncReply;
-import io.quorate.proto.v1.ResyncRequest;
+import io.quorate.proto.v1.StageBackupRequest;
+import io.quorate.server.admin.AdminServices;
 import io.quorate.server.api.ExceptionMessages;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.backup.BackupManifest;
@@ -23,7 +24,9 @@ import io.quorate.server.storage.datadir.DataDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * <p>This class also downloads the backup for an in-place restore, which is a promotion that
  * returns all members to that backup.
  */
-final class ResyncTask implements AutoCloseable {
+final class ResyncTask implements AdminServices.Resync, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ResyncTask.class);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
@@ -49,6 +52,7 @@ final class ResyncTask implements AutoCloseable {
   private final NodeServingState serving;
   private final DataDirectory directory;
   private final NodeConfig config;
+  private final Supplier<PromotionAcceptor> acceptor;
   private volatile ResyncReply state = ResyncReply.getDefaultInstance();
 
   /**
@@ -57,12 +61,9 @@ final class ResyncTask implements AutoCloseable {
    */
   private volatile long lastRequestNanos;
 
-  /**
-   * The request that started the current or most recent download of data, from the leader or from a
-   * backup.
-   */
+  /** The backup of the current or most recent download, or null if that was the leader's data. */
   @GuardedBy("this")
-  private ResyncRequest currentRequest = ResyncRequest.getDefaultInstance();
+  private @Nullable StageBackupRequest currentBackup;
 
   @GuardedBy("this")
   private @Nullable Thread thread;
@@ -70,46 +71,65 @@ final class ResyncTask implements AutoCloseable {
   /**
    * Creates the task that replaces this node's data on request. It is idle until the first request.
    */
-  ResyncTask(NodeServingState serving, DataDirectory directory, NodeConfig config) {
+  ResyncTask(
+      NodeServingState serving,
+      DataDirectory directory,
+      NodeConfig config,
+      Supplier<PromotionAcceptor> acceptor) {
     this.serving = serving;
+    this.acceptor = acceptor;
     this.directory = directory;
     this.config = config;
   }
 
-  /**
-   * Handles a resync request, which may start a download of replacement data, discard one, or only
-   * ask for progress. Returns the current progress. Thread-safe.
-   */
-  synchronized ResyncReply handle(ResyncRequest request, PromotionAcceptor acceptor) {
+  @Override
+  public ResyncReply copyLeader() {
+    return begin(null);
+  }
+
+  @Override
+  public ResyncReply stageBackup(StageBackupRequest request) {
+    if (request.getRepository().isEmpty()) {
+      throw RequestException.invalid("copying a backup requires a repository");
+    }
+    return begin(request);
+  }
+
+  @Override
+  public synchronized ResyncReply progress() {
     lastRequestNanos = System.nanoTime();
-    boolean running = state.getState().equals("running");
-    if (request.getDiscard()) {
-      discard();
-    } else if (request.getStart() && running && !request.equals(currentRequest)) {
-      throw RequestException.refused(
-          "another resync is in progress on this node: " + state.getMessage());
-    } else if (request.getStart() && !running) {
+    return state.getState().equals("running") && currentBackup == null
+        ? withProgress(state)
+        : state;
+  }
+
+  /** Starts to download a backup or, if it is null, the leader's data, unless that has begun. */
+  private synchronized ResyncReply begin(@Nullable StageBackupRequest backup) {
+    lastRequestNanos = System.nanoTime();
+    if (!state.getState().equals("running")) {
       Group open =
           serving
               .member()
               .orElseThrow(() -> RequestException.unavailable("this node's group is not open"));
       close();
-      currentRequest = request;
-      if (request.getRepository().isEmpty()) {
+      currentBackup = backup;
+      if (backup == null) {
         PeerAddress source = source(open);
-        start("copying data from " + source.name(), () -> run(() -> copy(open, source, acceptor)));
+        PromotionAcceptor own = acceptor.get();
+        start("copying data from " + source.name(), () -> run(() -> copy(open, source, own)));
       } else {
         start(
-            "copying backup " + request.getBackup(),
+            "copying backup " + backup.getBackup(),
             () -> {
-              run(() -> copy(request, open.spec().groupId()));
+              run(() -> copy(backup, open.spec().groupId()));
               discardUnused(open.spec().groupId());
             });
       }
+    } else if (!Objects.equals(backup, currentBackup)) {
+      throw RequestException.refused(
+          "another resync is in progress on this node: " + state.getMessage());
     }
-    return state.getState().equals("running") && currentRequest.getRepository().isEmpty()
-        ? withProgress(state)
-        : state;
+    return progress();
   }
 
   /**
@@ -133,7 +153,7 @@ final class ResyncTask implements AutoCloseable {
     return "copied the data of " + source.name();
   }
 
-  private String copy(ResyncRequest request, String groupId) throws IOException {
+  private String copy(StageBackupRequest request, String groupId) throws IOException {
     String id = request.getBackup();
 
     BackupStore backups =
@@ -151,7 +171,7 @@ final class ResyncTask implements AutoCloseable {
               .formatted(id));
     }
     RestorePlan plan = RestorePlan.of(backup);
-    var target = new TermIndex(request.getTargetTerm(), request.getTargetIndex());
+    var target = new TermIndex(request.getTerm(), request.getIndex());
     if (target.term() != 0 && !target.equals(plan.target())) {
       plan = RestorePlanner.atPosition(backups, backup, target);
     }
@@ -190,8 +210,8 @@ final class ResyncTask implements AutoCloseable {
     return UNUSED_BACKUP_TTL.toNanos() - (System.nanoTime() - lastRequestNanos);
   }
 
-  @GuardedBy("this")
-  private void discard() {
+  @Override
+  public synchronized ResyncReply discardBackup() {
     close();
     directory
         .enteredGroup()
@@ -203,6 +223,7 @@ final class ResyncTask implements AutoCloseable {
                 throw new UncheckedIOException(e);
               }
             });
+    return progress();
   }
 
   /**
@@ -212,7 +233,7 @@ final class ResyncTask implements AutoCloseable {
   @Override
   public synchronized void close() {
     Thread copyThread = thread;
-    if (copyThread != null && !currentRequest.getRepository().isEmpty()) {
+    if (copyThread != null && currentBackup != null) {
       copyThread.interrupt();
       try {
         copyThread.join(STOP_TIMEOUT);

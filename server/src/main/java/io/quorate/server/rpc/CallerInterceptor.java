@@ -15,7 +15,6 @@ import io.quorate.proto.internal.v1.DelegatedCaller;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.Credentials;
 import io.quorate.server.security.TransportSecurity;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,27 +48,14 @@ public final class CallerInterceptor implements ServerInterceptor {
     return Context.current().withValue(CALLER, caller);
   }
 
-  /** Runs an action for a caller of another transport, so that it can be forwarded to a node. */
-  public static <T> T callAs(Caller caller, Supplier<T> action) {
-    Context context = contextOf(caller);
-    Context previous = context.attach();
-    try {
-      return action.get();
-    } finally {
-      context.detach(previous);
-    }
-  }
-
   /**
-   * Wraps a channel to another node so that its calls are made on behalf of the sender of the call
-   * that the current thread is handling. The other node authorizes that sender again.
+   * Wraps a channel to another node so that its calls are forwarded on behalf of a caller. The
+   * other node authorizes that caller again.
    */
-  public static Channel onBehalfOfCaller(Channel channel) {
-    Caller caller = CALLER.get();
+  public static Channel onBehalfOf(Caller caller, Channel channel) {
     Metadata headers = new Metadata();
     // Without this header, the call would have the unlimited permissions of the node's certificate.
-    headers.put(
-        DELEGATED, caller == null ? DelegatedCaller.getDefaultInstance() : caller.delegate());
+    headers.put(DELEGATED, caller.delegate());
     return ClientInterceptors.intercept(
         channel, MetadataUtils.newAttachHeadersInterceptor(headers));
   }

@@ -10,7 +10,6 @@ import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import io.quorate.server.logging.Redactor;
 import java.util.List;
-import java.util.Set;
 
 /**
  * Converts an administrative request to its parameters in the audit log. Fields of type bytes hold
@@ -21,12 +20,6 @@ public final class AuditParameters {
 
   /** The maximum number of elements of a list. It equals the limit on the grants of a role. */
   private static final int MAX_ELEMENTS = 1000;
-
-  /**
-   * Fields that do not describe the action, or that could be mistaken for the caller's identity.
-   */
-  private static final Set<String> OMITTED =
-      Set.of("requested_by", "forwarded", "timeout_ms", "replay_writes");
 
   private AuditParameters() {}
 
@@ -63,7 +56,7 @@ public final class AuditParameters {
   private static boolean isRecorded(FieldDescriptor field) {
     return field.getType() == FieldDescriptor.Type.BYTES
         ? field.getFullName().equals("quorate.v1.Grant.key_prefix")
-        : !OMITTED.contains(field.getName());
+        : !field.getName().equals("replay_writes");
   }
 
   private static JsonNode toJson(Object value) {

@@ -1,14 +1,13 @@
 package io.quorate.server.security;
 
 import io.quorate.cluster.TermHistory;
+import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.Outcome;
-import io.quorate.proto.v1.StatusRequest;
-import io.quorate.server.api.AuthApi;
-import io.quorate.server.api.ClusterApi;
+import io.quorate.server.api.Deadline;
 import io.quorate.server.api.Principal;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
@@ -16,17 +15,21 @@ import io.quorate.server.concurrent.BlockingWaits;
 import io.quorate.server.config.NodeConfig;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
  * Confirms that a node has applied every acknowledged change of the policy. A node that cannot do
  * so may have missed a revocation, and therefore trusts only its own certificate. Thread-safe.
  */
-public record PolicyConfirmation(NodeConfig config, TransportSecurity security, Apis node) {
+public record PolicyConfirmation(
+    NodeConfig config, TransportSecurity security, Supplier<? extends Apis> node) {
   /** The node's own APIs. The methods throw RequestException while the node is not serving. */
   public interface Apis {
-    AuthApi authApi();
+    /** Reads the access control policy, with the token hashes. The read is linearizable. */
+    CompletableFuture<AuthPolicy> policy(RequestContext call);
 
-    ClusterApi clusterApi();
+    CompletableFuture<ClusterStatus> status(Deadline deadline);
   }
 
   /** Long enough for an election, and shorter than the default timeout of clients. */
@@ -65,8 +68,8 @@ public record PolicyConfirmation(NodeConfig config, TransportSecurity security, 
   private boolean isCurrent() {
     RequestContext call = RequestContext.internal(TIMEOUT);
     try {
-      var read = node.authApi().policy(call);
-      var status = node.clusterApi().status(StatusRequest.getDefaultInstance(), call);
+      var read = node.get().policy(call);
+      var status = node.get().status(call.deadline());
       var current = read.thenCombine(status, (_, it) -> excludesLaterEpochs(it));
       return BlockingWaits.result(current, call.deadline(), Outcome.NOT_APPLIED, "confirmation");
     } catch (RequestException e) {

@@ -4,7 +4,6 @@ import io.quorate.proto.internal.v1.TailReadIndexReply;
 import io.quorate.proto.internal.v1.UpstreamInfo;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Consistency;
-import io.quorate.proto.v1.StatusRequest;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.raft.RetainedLog;
 import io.quorate.server.storage.state.LocalState;
@@ -37,5 +36,5 @@ public interface Upstream {
   CompletableFuture<TailReadIndexReply> readIndex(Consistency level, Deadline deadline);
 
   /** Returns the status of the cluster, as a member reports it. */
-  CompletableFuture<ClusterStatus> clusterStatus(StatusRequest request, Deadline deadline);
+  CompletableFuture<ClusterStatus> clusterStatus(Deadline deadline);
 }

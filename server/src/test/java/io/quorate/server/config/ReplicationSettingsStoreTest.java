@@ -1,10 +1,14 @@
 package io.quorate.server.config;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import com.google.protobuf.TextFormat;
+import io.quorate.proto.v1.ReplicationConfigured;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,32 +34,31 @@ class ReplicationSettingsStoreTest {
     return NodeConfig.load(null, Map.of("QUORATE_INSECURE", "true"), flags);
   }
 
-  private ReplicationSettingsStore.Reply configure(String json) {
-    return new ReplicationSettingsStore(start(), () -> currentRole).configure(json);
+  private static io.quorate.proto.v1.ReplicationSettings parse(String text) {
+    return assertDoesNotThrow(
+        () -> TextFormat.parse(text, io.quorate.proto.v1.ReplicationSettings.class));
   }
 
-  private List<String> assertRejected(String json) {
-    List<String> problems = assertThrows(ConfigException.class, () -> configure(json)).problems();
+  @CanIgnoreReturnValue
+  private ReplicationConfigured configure(String text) {
+    return new ReplicationSettingsStore(start(), () -> currentRole).configure(parse(text));
+  }
+
+  private List<String> assertRejected(String text) {
+    List<String> problems = assertThrows(ConfigException.class, () -> configure(text)).problems();
     assertFalse(Files.exists(directory.resolve("configured.yaml")));
     return problems;
   }
 
   @Test
   void appliesSavedSettingsAtTheNextStart() {
-    ReplicationSettingsStore.Reply reply =
+    ReplicationConfigured reply =
         configure(
-            """
-            {
-              "role": "master",
-              "bind_address": "0.0.0.0:7001",
-              "heartbeat_interval": 5,
-              "log_size": 1000000
-            }
-            """);
+            "role: 'master' bind_address: '0.0.0.0:7001' heartbeat_interval_s: 5 log_size:"
+                + " 1000000");
+    assertEquals("primary", reply.getRole());
     assertEquals(
-        new ReplicationSettingsStore.Reply(
-            true, "Master", "Replication configured successfully. Server restart required."),
-        reply);
+        "Replication configured successfully. Server restart required.", reply.getMessage());
     NodeConfig next = start();
     assertEquals(ReplicationRole.PRIMARY, next.get(ReplicationSettings.ROLE));
     assertEquals(Duration.ofSeconds(5), next.get(ReplicationSettings.HEARTBEAT_INTERVAL));
@@ -83,16 +86,16 @@ class ReplicationSettingsStoreTest {
 
   @Test
   void replacesPreviouslySavedSettings() {
-    configure("{\"role\": \"master\", \"log_size\": 5000}");
+    configure("role: 'master' log_size: 5000");
     assertEquals(5000, start().get(ReplicationSettings.LOG_SIZE));
-    configure("{\"role\": \"replica\", \"master_address\": \"127.0.0.1:9\"}");
+    configure("role: 'replica' primary_address: '127.0.0.1:9'");
     assertEquals(Optional.of("127.0.0.1:9"), start().primaryAddress());
     assertEquals(1_000_000, start().get(ReplicationSettings.LOG_SIZE));
   }
 
   @Test
   void overridesTheFileButNotVariablesOrFlags() throws Exception {
-    configure("{\"role\": \"master\", \"log_size\": 5000}");
+    configure("role: 'master' log_size: 5000");
     Path file = Files.writeString(directory.resolve("n1.yaml"), "replication.log_size: 6000\n");
     assertEquals(5000, NodeConfig.load(file, EMPTY, flags).get(ReplicationSettings.LOG_SIZE));
     assertEquals(
@@ -106,23 +109,14 @@ class ReplicationSettingsStoreTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "{\"role\": \"master\"                         | not valid JSON",
-        "{\"role\": \"master\", \"master_address\": \"a:1\"} | must not be set on the primary",
-        "[1]                                           | expected a JSON object, found [1]",
-        "{}                                            | role: expected \"master\" or \"replica\"",
-        "{\"role\": \"none\"}                          | role: expected \"master\" or \"replica\"",
-        "{\"role\": \"master\", \"log_size\": \"9999\"}| log_size: expected an integer, found"
-            + " \"9999\"",
-        "{\"role\": \"master\", \"log_size\": 1}       | expected an integer from 1000",
-        "{\"role\": \"master\", \"bind_address\": 7001}| bind_address: expected a string, found"
-            + " 7001",
-        "{\"role\": \"master\", \"heartbeat\": 5}      | heartbeat: unknown field; valid fields are"
-            + " bind_address, heartbeat_interval,",
-        "{\"role\": \"replica\"}                       | a replica needs the address of its"
-            + " primary",
+        "role: 'master' primary_address: 'a:1' | must not be set on the primary",
+        "log_size: 5000                        | role: expected \"master\" or \"replica\"",
+        "role: 'none'                          | role: expected \"master\" or \"replica\"",
+        "role: 'master' log_size: 1            | expected an integer from 1000",
+        "role: 'replica'                       | a replica needs the address of its primary",
       })
-  void rejectsAnInvalidRequestWithoutSavingIt(String json, String expected) {
-    List<String> problems = assertRejected(json);
+  void rejectsAnInvalidRequestWithoutSavingIt(String text, String expected) {
+    List<String> problems = assertRejected(text);
     assertEquals(1, problems.size(), problems.toString());
     assertTrue(problems.getFirst().contains(expected), problems.getFirst());
   }
@@ -135,7 +129,7 @@ class ReplicationSettingsStoreTest {
         List.of(
             "replication.log_size: the value 4000 from --set replication.log_size takes precedence"
                 + " over this request; change it there; found 5000"),
-        assertRejected("{\"role\": \"master\", \"log_size\": 5000}"));
+        assertRejected("role: 'master' log_size: 5000"));
   }
 
   @Test
@@ -147,7 +141,7 @@ class ReplicationSettingsStoreTest {
     flags.put("node.data_dir", directory.toString());
     NodeConfig before = NodeConfig.load(file, EMPTY, flags);
     new ReplicationSettingsStore(before, () -> Optional.of(ReplicationRole.PRIMARY))
-        .configure("{\"role\": \"master\"}");
+        .configure(parse("role: 'master'"));
     NodeConfig next = NodeConfig.load(file, EMPTY, flags);
     assertEquals(ReplicationRole.PRIMARY, next.get(ReplicationSettings.ROLE));
     assertEquals(Optional.empty(), next.primaryAddress());
@@ -157,10 +151,8 @@ class ReplicationSettingsStoreTest {
   @Test
   void rejectsTurningAReplicaIntoAPrimary() {
     currentRole = Optional.of(ReplicationRole.REPLICA);
-    assertTrue(
-        assertRejected("{\"role\": \"master\"}").getFirst().contains("POST /replication/promote"));
-    assertTrue(
-        assertRejected("{\"role\": \"master\"}").getFirst().contains("quorate leader step-down"));
-    configure("{\"role\": \"replica\", \"master_address\": \"127.0.0.1:9\"}");
+    assertTrue(assertRejected("role: 'master'").getFirst().contains("POST /replication/promote"));
+    assertTrue(assertRejected("role: 'master'").getFirst().contains("quorate leader step-down"));
+    configure("role: 'replica' primary_address: '127.0.0.1:9'");
   }
 }

@@ -16,40 +16,23 @@ import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.grpc.reflection.v1.ServerReflectionRequest;
 import io.grpc.reflection.v1.ServerReflectionResponse;
 import io.grpc.stub.StreamObserver;
-import io.quorate.proto.v1.AddNodeRequest;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ClusterStatus;
-import io.quorate.proto.v1.ElectionList;
-import io.quorate.proto.v1.ElectionsRequest;
 import io.quorate.proto.v1.ErrorCode;
-import io.quorate.proto.v1.IsolateLeaderReply;
-import io.quorate.proto.v1.IsolateLeaderRequest;
-import io.quorate.proto.v1.LeaderChange;
-import io.quorate.proto.v1.MembershipReply;
-import io.quorate.proto.v1.NodeRequest;
+import io.quorate.proto.v1.LocalStatusRequest;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.proto.v1.OkToStopReply;
 import io.quorate.proto.v1.Outcome;
-import io.quorate.proto.v1.ReplicationSettings;
-import io.quorate.proto.v1.RollbackReply;
-import io.quorate.proto.v1.RollbackRequest;
-import io.quorate.proto.v1.ScrubReport;
-import io.quorate.proto.v1.ScrubRequest;
+import io.quorate.proto.v1.RemoveNodeRequest;
 import io.quorate.proto.v1.StatusRequest;
-import io.quorate.proto.v1.StepDownRequest;
-import io.quorate.proto.v1.TransferRequest;
-import io.quorate.server.api.ClusterActivity;
-import io.quorate.server.api.ClusterApi;
-import io.quorate.server.api.LoadApi;
-import io.quorate.server.api.RequestContext;
+import io.quorate.server.admin.AdminCallTable;
+import io.quorate.server.admin.FakeMember;
+import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.StartupException;
+import io.quorate.server.cluster.admin.ClusterAdmin;
 import io.quorate.server.concurrent.ColdReads;
 import io.quorate.server.config.ClientLimits;
-import io.quorate.server.config.ReplicationSettingsStore;
 import io.quorate.server.rpc.GrpcErrorMapper;
-import io.quorate.server.rpc.NodeHandlers;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -107,38 +90,6 @@ class GrpcServerTest {
     assertTrue(HealthGrpc.newBlockingStub(server.channel).watch(request).hasNext());
   }
 
-  /**
-   * Creates the gRPC cluster administration service with a fake handler for replication settings,
-   * which echoes the JSON that it receives.
-   */
-  private static ClusterService cluster(TestGrpcServer server) {
-    var echo =
-        (NodeHandlers)
-            Proxy.newProxyInstance(
-                GrpcServerTest.class.getClassLoader(),
-                new Class<?>[] {NodeHandlers.class},
-                (_, _, arguments) ->
-                    new ReplicationSettingsStore.Reply(true, "", (String) arguments[0]));
-    return new ClusterService(FakeCluster::new, echo, server.errors);
-  }
-
-  @Test
-  void replicationSettingsUseTheFieldNamesOfTheGuides() {
-    try (TestGrpcServer server = new TestGrpcServer()) {
-      server.grpcServer.add(cluster(server));
-      var settings =
-          ReplicationSettings.newBuilder()
-              .setRole("replica")
-              .setPrimaryAddress("n1:7400")
-              .setHeartbeatIntervalS(5);
-      assertEquals(
-          "{\"role\":\"replica\",\"master_address\":\"n1:7400\",\"heartbeat_interval\":5}",
-          ClusterGrpc.newBlockingStub(server.channel)
-              .configureReplication(settings.build())
-              .getMessage());
-    }
-  }
-
   @Test
   void anUnregisteredServiceIsUnavailable() {
     try (TestGrpcServer server = new TestGrpcServer()) {
@@ -153,12 +104,12 @@ class GrpcServerTest {
       assertEquals(Outcome.NOT_APPLIED, error.getOutcome());
       assertEquals("this node is starting", error.getMessage());
 
-      server.grpcServer.add(cluster(server));
+      server.grpcServer.addAdmin(AdminCallTable.all(), new FakeCluster());
       assertEquals("shop", cluster.status(StatusRequest.getDefaultInstance()).getCluster());
       var rejected =
           assertThrows(
               StatusRuntimeException.class,
-              () -> cluster.removeNode(NodeRequest.getDefaultInstance()));
+              () -> cluster.removeNode(RemoveNodeRequest.getDefaultInstance()));
       assertEquals(ErrorCode.REFUSED, GrpcErrorMapper.fromStatus(rejected).error().getCode());
     }
   }
@@ -166,15 +117,13 @@ class GrpcServerTest {
   @Test
   void servesStatusAndProbesWhileReadsWaitForAColdDisk() throws InterruptedException {
     try (TestGrpcServer server = new TestGrpcServer()) {
-      server.grpcServer.add(cluster(server));
+      server.grpcServer.addAdmin(AdminCallTable.all(), new FakeCluster());
       server.grpcServer.setServing(true);
       try (var reads = new ColdReads()) {
         var status =
             ClusterGrpc.newBlockingStub(server.channel)
-                .localStatus(StatusRequest.getDefaultInstance());
+                .localStatus(LocalStatusRequest.getDefaultInstance());
         assertTrue(status.getReason().startsWith("quorate-call-"), "ran on " + status.getReason());
-        assertTrue(
-            status.getLeader().startsWith("127.0.0.1:"), "called from " + status.getLeader());
         assertEquals(ServingStatus.SERVING, health(server, ""));
         assertTrue(reads.areStillBlocking());
       }
@@ -264,106 +213,21 @@ class GrpcServerTest {
     };
   }
 
-  private static final class FakeCluster implements ClusterApi {
+  private static final class FakeCluster extends FakeMember {
     @Override
-    public LoadApi load() {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public CompletableFuture<ClusterActivity> activity(Duration window, RequestContext context) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public CompletableFuture<NodeStatus> memberStatus(String member, RequestContext context) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public CompletableFuture<RollbackReply> memberRollbacks(
-        String member, RollbackRequest request, RequestContext context) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public CompletableFuture<ClusterStatus> status(StatusRequest request, RequestContext context) {
+    public CompletableFuture<ClusterStatus> status(Deadline deadline) {
       return CompletableFuture.completedFuture(
           ClusterStatus.newBuilder().setCluster("shop").build());
     }
 
     @Override
-    public CompletableFuture<NodeStatus> localStatus(
-        StatusRequest request, RequestContext context) {
-      return CompletableFuture.completedFuture(
-          NodeStatus.newBuilder()
-              .setReason(Thread.currentThread().getName())
-              .setLeader(context.caller().name())
-              .build());
+    public NodeStatus localStatus() {
+      return NodeStatus.newBuilder().setReason(Thread.currentThread().getName()).build();
     }
 
     @Override
-    public CompletableFuture<LeaderChange> transferLeadership(
-        TransferRequest request, RequestContext context) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public CompletableFuture<IsolateLeaderReply> isolateLeader(
-        IsolateLeaderRequest request, RequestContext context) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public CompletableFuture<LeaderChange> stepDown(
-        StepDownRequest request, RequestContext context) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public CompletableFuture<ElectionList> elections(
-        ElectionsRequest request, RequestContext context) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public CompletableFuture<MembershipReply> addNode(
-        AddNodeRequest request, RequestContext context) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public CompletableFuture<MembershipReply> removeNode(
-        NodeRequest request, RequestContext context) {
+    public ClusterAdmin cluster() {
       throw RequestException.refused("it would stop the cluster");
-    }
-
-    @Override
-    public CompletableFuture<MembershipReply> promoteNode(
-        NodeRequest request, RequestContext context) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public CompletableFuture<MembershipReply> demoteNode(
-        NodeRequest request, RequestContext context) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public CompletableFuture<MembershipReply> drainNode(
-        NodeRequest request, RequestContext context) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public CompletableFuture<ScrubReport> scrub(ScrubRequest request, RequestContext context) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public CompletableFuture<OkToStopReply> okToStop(NodeRequest request, RequestContext context) {
-      throw new UnsupportedOperationException();
     }
   }
 }

@@ -17,6 +17,7 @@ import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.StatusRequest;
+import io.quorate.server.admin.AdminCallTable;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.ClientLimits;
 import io.quorate.server.config.NetworkSettings;
@@ -102,6 +103,7 @@ class OpenCallLimitTest {
                 new AuthorizationInterceptor(
                     Authorizer.DISABLED,
                     errors,
+                    _ -> AdminCallTable.STATUS.rule(),
                     dataCalls,
                     ClientLimiter.ofHealthWatches(10),
                     adminCalls))

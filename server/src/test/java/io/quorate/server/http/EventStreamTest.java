@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.KeyValue;
 import io.quorate.proto.v1.NodeStatus;
@@ -110,7 +109,7 @@ class EventStreamTest {
               streams.add(stream);
               return CompletableFuture.<WatchStream>completedFuture(stream);
             });
-    started.serve(api, FakeCluster.of(ClusterStatus.getDefaultInstance()), FakeNode.AUTH);
+    started.serve(api);
     return started;
   }
 

@@ -1,57 +1,36 @@
 package io.quorate.server.http;
 
-import com.google.protobuf.ByteString;
-import io.quorate.proto.v1.AuthChange;
-import io.quorate.proto.v1.AuthPolicy;
-import io.quorate.proto.v1.ChangePolicyReply;
-import io.quorate.proto.v1.DirectoryUsage;
+import com.google.protobuf.TextFormat;
+import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.proto.v1.PromoteMirrorReply;
-import io.quorate.proto.v1.PromoteMirrorRequest;
 import io.quorate.proto.v1.PromotionReply;
-import io.quorate.proto.v1.PromotionRequest;
-import io.quorate.proto.v1.ResyncReply;
-import io.quorate.proto.v1.ResyncRequest;
-import io.quorate.proto.v1.RollbackReply;
-import io.quorate.proto.v1.RollbackRequest;
-import io.quorate.server.api.AuthApi;
-import io.quorate.server.api.Caller;
+import io.quorate.proto.v1.ReplicationConfigured;
+import io.quorate.proto.v1.ReplicationSettings;
+import io.quorate.proto.v1.SetReplicationModeRequest;
+import io.quorate.server.admin.FakeMember;
+import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.config.ClientLimits;
-import io.quorate.server.config.ConfigException;
-import io.quorate.server.config.ReplicationSettingsStore;
 import io.quorate.server.health.NodeHealth;
+import io.quorate.server.replication.promotion.Promotion;
 import io.quorate.server.rpc.GrpcErrorMapper;
-import io.quorate.server.rpc.NodeHandlers;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.TransportSecurity;
+import io.quorate.status.ClusterStatusSummarizer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Provides fakes for everything that the HTTP server needs from a node named n1. */
-final class FakeNode implements NodeHealth, NodeHandlers {
+class FakeNode extends FakeMember implements NodeHealth {
   static final int MAX_CONNECTIONS = 500;
   static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(2);
   static final AccessControl LOCAL_ACCESS =
       new AccessControl(Authorizer.DISABLED, true, false, List.of("n1.test"));
 
-  /** An access control API with an empty policy, which accepts every change. */
-  static final AuthApi AUTH =
-      new AuthApi() {
-        @Override
-        public CompletableFuture<AuthPolicy> policy(RequestContext call) {
-          return CompletableFuture.completedFuture(AuthPolicy.getDefaultInstance());
-        }
-
-        @Override
-        public CompletableFuture<ChangePolicyReply> change(AuthChange change, RequestContext call) {
-          return CompletableFuture.completedFuture(ChangePolicyReply.getDefaultInstance());
-        }
-      };
-
+  volatile ClusterStatus cluster = ClusterStatus.getDefaultInstance();
   volatile Optional<String> notLive = Optional.empty();
   volatile boolean broken;
   volatile NodeStatus status = NodeStatus.getDefaultInstance();
@@ -86,7 +65,11 @@ final class FakeNode implements NodeHealth, NodeHandlers {
   static HttpServer startServer(HttpConfig config, NodeStatus status) {
     var node = new FakeNode();
     node.status = status;
-    var server = new HttpServer(config, new GrpcErrorMapper("n1"), node, node);
+    return node.startServer(config);
+  }
+
+  HttpServer startServer(HttpConfig config) {
+    var server = new HttpServer(config, new GrpcErrorMapper("n1"), this, this);
     server.start();
     return server;
   }
@@ -96,43 +79,36 @@ final class FakeNode implements NodeHealth, NodeHandlers {
    * node n9 is rejected.
    */
   @Override
-  public PromotionReply promote(PromotionRequest request, Caller caller) {
-    if (request.getNode().equals("n9")) {
+  public PromotionReply promote(Promotion request, RequestContext context) {
+    if (request.node().equals("n9")) {
       throw RequestException.refused("n9 is unreachable");
     }
     return PromotionReply.newBuilder()
         .setFrom("n1")
-        .setTo(request.getNode())
-        .setDone(!request.getDryRun())
+        .setTo(request.node())
+        .setDone(!request.dryRun())
         .build();
   }
 
-  /** Simulates a set of rolled-back writes named r1, which has one key with a time to live. */
   @Override
-  public RollbackReply rollbacks(RollbackRequest request, Caller caller) {
-    RollbackReply.Builder reply = RollbackReply.newBuilder();
-    if (request.getName().isEmpty()) {
-      reply.addRollbacksBuilder().setName("r1");
-    } else {
-      reply
-          .addRecordsBuilder()
-          .setKey(ByteString.copyFromUtf8("k"))
-          .setValue(ByteString.copyFromUtf8("v"))
-          .setTtlMs(5_000);
-    }
-    return reply.build();
+  public PromotionReply setMode(SetReplicationModeRequest request, Deadline deadline) {
+    return PromotionReply.newBuilder().setFrom("n1").setTo("n1").setDone(true).build();
   }
 
-  /**
-   * Simulates the handler of /replication/configure. It accepts only the role "master", and echoes
-   * the request's JSON.
-   */
   @Override
-  public ReplicationSettingsStore.Reply configure(String json) {
-    if (!json.contains("\"role\":\"master\"")) {
-      throw new ConfigException(List.of("role: this node stays a master"));
+  public CompletableFuture<ClusterStatus> status(Deadline deadline) {
+    return CompletableFuture.completedFuture(
+        ClusterStatusSummarizer.addTo(cluster.toBuilder()).build());
+  }
+
+  /** Accepts only the role "master", and echoes the settings. */
+  @Override
+  public ReplicationConfigured configure(ReplicationSettings settings) {
+    if (!settings.getRole().equals("master")) {
+      throw RequestException.invalid("role: this node stays a master");
     }
-    return new ReplicationSettingsStore.Reply(true, "Master", json);
+    String text = TextFormat.printer().emittingSingleLine(true).printToString(settings).strip();
+    return ReplicationConfigured.newBuilder().setRole("primary").setMessage(text).build();
   }
 
   @Override
@@ -148,26 +124,6 @@ final class FakeNode implements NodeHealth, NodeHandlers {
   @Override
   public Optional<String> notWritableReason() {
     return notWritable;
-  }
-
-  @Override
-  public DirectoryUsage compactDisk() {
-    return measureDisk();
-  }
-
-  @Override
-  public DirectoryUsage measureDisk() {
-    return DirectoryUsage.getDefaultInstance();
-  }
-
-  @Override
-  public ResyncReply resync(ResyncRequest request, Caller caller) {
-    return ResyncReply.getDefaultInstance();
-  }
-
-  @Override
-  public PromoteMirrorReply promoteMirror(PromoteMirrorRequest request, Caller caller) {
-    return PromoteMirrorReply.getDefaultInstance();
   }
 
   @Override

@@ -11,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.LimitExceededException;
@@ -42,10 +41,7 @@ class HttpConnectionLimitTest {
         FakeNode.startServer(
             FakeNode.config(0, FakeNode.LOCAL_ACCESS, clientTimeout),
             NodeStatus.getDefaultInstance());
-    server.serve(
-        new KvApi(keys, keys, (_, _) -> new CompletableFuture<>()),
-        FakeCluster.of(ClusterStatus.getDefaultInstance()),
-        FakeNode.AUTH);
+    server.serve(new KvApi(keys, keys, (_, _) -> new CompletableFuture<>()));
     return server;
   }
 

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
@@ -52,10 +51,7 @@ class HttpThreadsTest {
 
   @BeforeEach
   void serve() {
-    server.serve(
-        new KvApi(this::writeAll, keys, (_, _) -> new CompletableFuture<>()),
-        FakeCluster.of(ClusterStatus.getDefaultInstance()),
-        FakeNode.AUTH);
+    server.serve(new KvApi(this::writeAll, keys, (_, _) -> new CompletableFuture<>()));
   }
 
   @AfterEach
@@ -119,9 +115,7 @@ class HttpThreadsTest {
               return keys.writeAll(writes, context, executor);
             },
             keys,
-            (_, _) -> new CompletableFuture<>()),
-        FakeCluster.of(ClusterStatus.getDefaultInstance()),
-        FakeNode.AUTH);
+            (_, _) -> new CompletableFuture<>()));
     for (int i = 0; i < 50; i++) {
       send(connect(), head(PUT, VALUE, "") + VALUE);
     }

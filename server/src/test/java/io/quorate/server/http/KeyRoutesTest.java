@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
-import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.ErrorCode;
@@ -18,7 +17,6 @@ import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.WriteRequest;
-import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
@@ -44,16 +42,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class KeyRoutesTest {
-  private static final ClusterApi NO_CLUSTER = FakeCluster.of(ClusterStatus.getDefaultInstance());
-
   private final HttpClient client = HttpClient.newHttpClient();
   private final FakeKeys keys = new FakeKeys();
   private HttpServer server = start(FakeNode.LOCAL_ACCESS);
 
   private HttpServer start(AccessControl access) {
     HttpServer started = FakeNode.startServer(access, NodeStatus.getDefaultInstance());
-    started.serve(
-        new KvApi(keys, keys, (_, _) -> new CompletableFuture<>()), NO_CLUSTER, FakeNode.AUTH);
+    started.serve(new KvApi(keys, keys, (_, _) -> new CompletableFuture<>()));
     return started;
   }
 
@@ -405,8 +400,7 @@ class KeyRoutesTest {
     server.close();
     server =
         FakeNode.startServer(FakeNode.LOCAL_ACCESS, NodeStatus.newBuilder().setVoter(true).build());
-    server.serve(
-        new KvApi(keys, keys, (_, _) -> new CompletableFuture<>()), NO_CLUSTER, FakeNode.AUTH);
+    server.serve(new KvApi(keys, keys, (_, _) -> new CompletableFuture<>()));
     keys.nextFailures.add(RequestException.unavailable("the leader is stepping down"));
     keys.nextFailures.add(RequestException.notLeader("", "this node has just become the leader"));
     post("{\"key\":\"k\",\"value\":\"v\"}", 200);

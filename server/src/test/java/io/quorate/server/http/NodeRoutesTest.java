@@ -4,17 +4,34 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.quorate.proto.v1.NodeStatus;
+import com.google.protobuf.TextFormat;
+import io.quorate.proto.v1.RolledBackRecord;
+import io.quorate.server.replication.rollback.RollbackStore;
 import io.quorate.testing.Schema;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class NodeRoutesTest {
   @Test
-  void rolledBackWritesAreListedAndIncludeTheirTimeToLive() throws Exception {
-    try (var server =
-        FakeNode.startServer(FakeNode.LOCAL_ACCESS, NodeStatus.getDefaultInstance())) {
+  void rolledBackWritesAreListedAndIncludeTheirTimeToLive(@TempDir Path directory)
+      throws Exception {
+    Files.writeString(directory.resolve("r1.txt"), "name: 'r1' format: 1");
+    try (var keys = Files.newOutputStream(directory.resolve("r1.keys"))) {
+      TextFormat.parse("key: 'k' value: 'v' ttl_ms: 5000", RolledBackRecord.class)
+          .writeDelimitedTo(keys);
+    }
+    var node =
+        new FakeNode() {
+          @Override
+          public RollbackStore rollbacks() {
+            return new RollbackStore(directory, "n1");
+          }
+        };
+    try (var server = node.startServer(FakeNode.config(0, FakeNode.LOCAL_ACCESS))) {
       JsonNode list = call(server, "/v1/nodes/{node}/rollbacks");
       assertEquals("r1", list.at("/rollbacks/0/name").asText());
       String items = "[{'key':'k','deleted':false,'value':'v','ttl_ms':5000,'uncommitted':false}]";

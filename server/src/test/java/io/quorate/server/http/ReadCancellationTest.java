@@ -3,7 +3,6 @@ package io.quorate.server.http;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.server.api.KvApi;
@@ -27,10 +26,7 @@ class ReadCancellationTest {
     var config = FakeNode.config(0, FakeNode.LOCAL_ACCESS, Duration.ofMinutes(1));
     try (var server = FakeNode.startServer(config, NodeStatus.getDefaultInstance());
         var client = new RawHttpClient(server.port())) {
-      server.serve(
-          new KvApi(new FakeKeys(), reads, (_, _) -> new CompletableFuture<>()),
-          FakeCluster.of(ClusterStatus.getDefaultInstance()),
-          FakeNode.AUTH);
+      server.serve(new KvApi(new FakeKeys(), reads, (_, _) -> new CompletableFuture<>()));
       var socket =
           client.connect(
               "POST /v1/collections/c/query HTTP/1.1\r\nHost: localhost\r\n"

@@ -22,6 +22,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ReplicationRoutesTest {
   /** Cluster time falls behind the wall clock whenever there is no leader. */
@@ -86,11 +88,11 @@ class ReplicationRoutesTest {
   }
 
   private HttpServer start(NodeStatus self, ClusterStatus cluster) {
-    HttpServer started = FakeNode.startServer(FakeNode.LOCAL_ACCESS, self);
-    started.serve(
-        new KvApi(keys, keys, (_, _) -> new CompletableFuture<>()),
-        FakeCluster.of(cluster),
-        FakeNode.AUTH);
+    var node = new FakeNode();
+    node.status = self;
+    node.cluster = cluster;
+    HttpServer started = node.startServer(FakeNode.config(0, FakeNode.LOCAL_ACCESS));
+    started.serve(new KvApi(keys, keys, (_, _) -> new CompletableFuture<>()));
     return started;
   }
 
@@ -193,11 +195,26 @@ class ReplicationRoutesTest {
             200);
     assertEquals("Master", reply.get("role").asText());
     assertEquals(
-        "{\"role\":\"master\",\"bind_address\":\"0.0.0.0:7001\",\"heartbeat_interval\":5}",
+        "role: \"master\" bind_address: \"0.0.0.0:7001\" heartbeat_interval_s: 5",
         reply.get("message").asText());
     JsonNode rejection = send(post("/replication/configure", "{\"role\":\"replica\"}"), 400);
     assertEquals("role: this node stays a master", rejection.get("error").asText());
-    send(post("/replication/configure", "{\"role\":\"master\",\"heartbeat\":5}"), 400);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "{'role':'master'",
+        "[1]",
+        "{}",
+        "{'role':'master','heartbeat':5}",
+        "{'role':'master','log_size':'many'}",
+        "{'role':'master','log_size':0}",
+        "{'role':'master','heartbeat_interval':4294967297}",
+        "{'role':'master','bind_address':7001}"
+      })
+  void rejectsMalformedSettings(String json) throws Exception {
+    send(post("/replication/configure", json.replace('\'', '"')), 400);
   }
 
   @Test

@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestMemoryLimiter;
@@ -33,10 +32,7 @@ class StalledUploadTest {
 
   @BeforeEach
   void serve() {
-    server.serve(
-        new KvApi(keys, keys, (_, _) -> new CompletableFuture<>()),
-        FakeCluster.of(ClusterStatus.getDefaultInstance()),
-        FakeNode.AUTH);
+    server.serve(new KvApi(keys, keys, (_, _) -> new CompletableFuture<>()));
   }
 
   @AfterEach

@@ -14,7 +14,6 @@ import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ResponseHeader;
-import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.server.TestOperations;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ReadApi;
@@ -212,6 +211,6 @@ class MirrorStateTest {
     try (StateView view = source.view()) {
       assertEquals(3, rollbacks.addApplied(view, 1, 2).orElseThrow().getKeys());
     }
-    assertEquals(1, rollbacks.handle(RollbackRequest.getDefaultInstance()).getRollbacksCount());
+    assertEquals(1, rollbacks.list().getRollbacksCount());
   }
 }

@@ -3,7 +3,6 @@ package io.quorate.server.peer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
@@ -13,13 +12,8 @@ import io.grpc.stub.StreamObserver;
 import io.quorate.proto.internal.v1.HelloReply;
 import io.quorate.proto.internal.v1.HelloRequest;
 import io.quorate.proto.internal.v1.NodeGrpc;
-import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ErrorCode;
-import io.quorate.proto.v1.LeaderChange;
-import io.quorate.proto.v1.StepDownRequest;
-import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.rpc.GrpcErrorMapper;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -30,10 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests the node-to-node gRPC clients, such as the one for the Hello RPC, against a real gRPC
- * server.
- */
+/** Tests the client of the Hello RPC against a real gRPC server. */
 class GrpcHelloClientTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -52,21 +43,6 @@ class GrpcHelloClientTest {
                       return;
                     }
                     reply.onNext(HelloReply.newBuilder().setLeaderGrpc("n1:0").build());
-                    reply.onCompleted();
-                  }
-                })
-            .addService(
-                new ClusterGrpc.ClusterImplBase() {
-                  @Override
-                  public void stepDown(
-                      StepDownRequest request, StreamObserver<LeaderChange> reply) {
-                    if (request.getForwarded()) {
-                      reply.onError(
-                          new GrpcErrorMapper("n2")
-                              .toStatus(RequestException.refused("no member can become leader")));
-                      return;
-                    }
-                    reply.onNext(LeaderChange.newBuilder().setTerm(request.getTimeoutMs()).build());
                     reply.onCompleted();
                   }
                 })
@@ -116,26 +92,5 @@ class GrpcHelloClientTest {
               throw new IllegalArgumentException("not an address: " + address);
             });
     failure(client.hello("?", HelloRequest.getDefaultInstance(), TIMEOUT));
-  }
-
-  @Test
-  void propagatesTheRemoteErrorUnchanged() {
-    var client = new GrpcPeerAdminClient(address -> channel);
-    StepDownRequest forwarded = StepDownRequest.newBuilder().setForwarded(true).build();
-    RequestException rejection =
-        failure(client.stepDown("n2:0", forwarded, Deadline.after(TIMEOUT)));
-    assertEquals(ErrorCode.REFUSED, rejection.error().getCode());
-    assertEquals("no member can become leader", rejection.error().getMessage());
-    assertEquals("n2", rejection.error().getNode());
-  }
-
-  @Test
-  void forwardsTheRemainingTimeAsTheTimeout() {
-    var client = new GrpcPeerAdminClient(address -> channel);
-    StepDownRequest request = StepDownRequest.newBuilder().setTimeoutMs(60_000).build();
-    long timeoutMs = client.stepDown("n2:0", request, Deadline.after(TIMEOUT)).join().getTerm();
-    assertTrue(
-        timeoutMs > 0 && timeoutMs <= TIMEOUT.toMillis(),
-        "the forwarded timeout was " + timeoutMs + " ms");
   }
 }

@@ -4,7 +4,6 @@ import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.proto.internal.v1.PromotionStepRequest;
-import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.Ballot;
 import io.quorate.server.raft.EpochHistory;
@@ -12,6 +11,7 @@ import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.ModelConformanceMonitor;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.QuorumCalculator;
+import io.quorate.server.replication.promotion.Promotion;
 import io.quorate.server.replication.promotion.PromotionAcceptor;
 import io.quorate.server.replication.promotion.PromotionCoordinator;
 import io.quorate.server.replication.promotion.PromotionParticipant;
@@ -282,12 +282,12 @@ final class SimulatedCluster implements AutoCloseable {
       return;
     }
     logEvent(node + " promotes " + target + (acceptLoss ? ", accepting loss" : ""));
-    var request = PromotionRequest.newBuilder().setNode(target.id).setAcceptLoss(acceptLoss);
+    var request =
+        new Promotion(Promotion.Kind.REPLACE, target.id, acceptLoss, false, Duration.ofMinutes(1));
     Runnable work =
         () -> {
           try {
-            logEvent(
-                node + " is done: " + promotionCoordinator.promote(request.build()).getMessage());
+            logEvent(node + " is done: " + promotionCoordinator.promote(request).getMessage());
             count("promotions");
           } catch (RequestException e) {
             onRejected(node, e);

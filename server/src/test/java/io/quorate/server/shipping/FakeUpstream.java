@@ -13,7 +13,6 @@ import io.quorate.proto.internal.v1.UpstreamInfo;
 import io.quorate.proto.internal.v1.UpstreamNode;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Consistency;
-import io.quorate.proto.v1.StatusRequest;
 import io.quorate.server.TestOperations;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.raft.RetainedLog;
@@ -99,7 +98,7 @@ final class FakeUpstream implements Upstream, AutoCloseable {
   }
 
   @Override
-  public CompletableFuture<ClusterStatus> clusterStatus(StatusRequest request, Deadline deadline) {
+  public CompletableFuture<ClusterStatus> clusterStatus(Deadline deadline) {
     return CompletableFuture.completedFuture(ClusterStatus.getDefaultInstance());
   }
 

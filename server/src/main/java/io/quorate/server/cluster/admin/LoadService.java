@@ -15,8 +15,8 @@ import io.quorate.proto.v1.Topology;
 import io.quorate.proto.v1.TopologyNode;
 import io.quorate.proto.v1.WatchGroup;
 import io.quorate.proto.v1.WatchList;
+import io.quorate.proto.v1.WatchesRequest;
 import io.quorate.server.api.Deadline;
-import io.quorate.server.api.LoadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.request.load.LoadReports;
@@ -42,15 +42,13 @@ public record LoadService(
     LoadTracker local,
     BiFunction<PeerFrame, Deadline, CompletableFuture<MemberResponses>> members,
     Supplier<Topology> topology,
-    Authorizer authorizer)
-    implements LoadApi {
+    Authorizer authorizer) {
   private static final int TOP_LIMIT = 10;
   private static final int LIST_LIMIT = 100;
   private static final int MAX_CLIENT_LENGTH = 256;
 
   private record Parts<T>(List<T> reports, LoadCoverage coverage, NameFilter names) {}
 
-  @Override
   public CompletableFuture<TopReport> top(TopRequest request, RequestContext context) {
     int limit = limit(request.getLimit(), TOP_LIMIT);
     Measure measure = Measure.parse(request.getSort());
@@ -101,17 +99,15 @@ public record LoadService(
     return shown.build();
   }
 
-  @Override
   public CompletableFuture<ClientList> clients(ClientsRequest request, RequestContext context) {
-    int limit = validate(request);
+    int limit = validate(request.getClient(), request.getLimit());
     return collect(LoadQuery.newBuilder().setClients(request), NodeLoad::getClients, context)
         .thenApply(
             parts -> LoadReports.clients(parts.reports, limit).setCoverage(parts.coverage).build());
   }
 
-  @Override
-  public CompletableFuture<WatchList> watches(ClientsRequest request, RequestContext context) {
-    int limit = validate(request);
+  public CompletableFuture<WatchList> watches(WatchesRequest request, RequestContext context) {
+    int limit = validate(request.getClient(), request.getLimit());
     return collect(LoadQuery.newBuilder().setWatches(request), NodeLoad::getWatches, context)
         .thenApply(
             parts -> {
@@ -124,18 +120,18 @@ public record LoadService(
   }
 
   /** Checks a request, and returns its limit. */
-  private static int validate(ClientsRequest request) {
-    if (request.getClient().length() > MAX_CLIENT_LENGTH) {
+  private static int validate(String client, int limit) {
+    if (client.length() > MAX_CLIENT_LENGTH) {
       throw RequestException.invalid(
           "client must have at most " + MAX_CLIENT_LENGTH + " characters");
     }
-    return limit(request.getLimit(), LIST_LIMIT);
+    return limit(limit, LIST_LIMIT);
   }
 
   private static int limit(int requested, int standard) {
-    if (requested < 0 || requested > MAX_LIMIT) {
+    if (requested < 0 || requested > LoadTracker.MAX_LIMIT) {
       throw RequestException.invalid(
-          "limit must be from 1 to %d; found %d".formatted(MAX_LIMIT, requested));
+          "limit must be from 1 to %d; found %d".formatted(LoadTracker.MAX_LIMIT, requested));
     }
     return requested == 0 ? standard : requested;
   }

@@ -1,19 +1,24 @@
 package io.quorate.server.http.compat;
 
+import static io.quorate.server.admin.AdminCallTable.CONFIGURE_REPLICATION;
+import static io.quorate.server.admin.AdminCallTable.PROMOTE_REPLICA;
+import static io.quorate.server.admin.AdminCallTable.SET_REPLICATION_MODE;
+import static io.quorate.server.admin.AdminCallTable.STATUS;
+import static io.quorate.server.http.route.JsonFields.optionalCount;
+
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.proto.v1.PromotionRequest;
+import io.quorate.proto.v1.PromoteReplicaRequest;
+import io.quorate.proto.v1.PromotionReply;
+import io.quorate.proto.v1.ReplicationSettings;
 import io.quorate.proto.v1.ReplicationSummary;
-import io.quorate.proto.v1.StatusRequest;
 import io.quorate.server.api.RequestContext;
-import io.quorate.server.config.ReplicationSettingsStore;
-import io.quorate.server.http.route.AdminCalls;
+import io.quorate.server.http.route.AdminRequestExecutor;
 import io.quorate.server.http.route.JsonFields;
 import io.quorate.server.http.route.Route;
 import io.quorate.server.http.v1.ClusterRoutes;
-import io.quorate.server.security.Rule;
 import io.quorate.status.NodeState;
 import io.quorate.status.ReplicaState;
 import java.util.List;
@@ -33,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * @param bindAddress the address (host:port) on which this node listens for other nodes
  * @param logSize the number of operations retained for disconnected or lagging members
  */
-public record ReplicationRoutes(AdminCalls admin, String bindAddress, long logSize) {
+public record ReplicationRoutes(AdminRequestExecutor admin, String bindAddress, long logSize) {
   private static final String HALT_REASON = "why the replica has halted; null unless it has";
 
   record Status(
@@ -110,6 +115,19 @@ public record ReplicationRoutes(AdminCalls admin, String bindAddress, long logSi
           @Nullable String status,
       @JsonPropertyDescription(HALT_REASON) @Nullable String haltReason) {}
 
+  record Configure(
+      @JsonPropertyDescription("the role of this node: master or replica") String role,
+      @Nullable String bindAddress,
+      @Nullable String masterAddress,
+      @JsonPropertyDescription("the heartbeat interval in seconds")
+          @Nullable Long heartbeatInterval,
+      @JsonPropertyDescription("the number of operations to retain in the replication log")
+          @Nullable Long logSize,
+      @JsonPropertyDescription("the reconnect interval in seconds")
+          @Nullable Long reconnectInterval) {}
+
+  record Reply(boolean success, String role, String message) {}
+
   record Promote(
       @JsonPropertyDescription(
               "the name, ID or address of the replica to promote; default: this node")
@@ -151,15 +169,15 @@ public record ReplicationRoutes(AdminCalls admin, String bindAddress, long logSi
             AdminStatus.class,
             this::adminStatus),
         new Route<>(
-            Rule.CLUSTER_ADMIN,
+            CONFIGURE_REPLICATION.rule(),
             "POST",
             "/replication/configure",
             "saves replication settings, which take effect at the next start",
-            AdminCalls.Configure.class,
-            ReplicationSettingsStore.Reply.class,
-            (fields, _) -> CompletableFuture.completedFuture(fields.save(admin.handlers()))),
+            Configure.class,
+            Reply.class,
+            this::configure),
         new Route<>(
-            Rule.UNCONFIRMED_ADMIN,
+            PROMOTE_REPLICA.rule(),
             "POST",
             "/replication/promote",
             "promotes a replica to primary; by default, this node",
@@ -167,19 +185,22 @@ public record ReplicationRoutes(AdminCalls admin, String bindAddress, long logSi
             Promoted.class,
             this::promote),
         new Route<>(
-            Rule.UNCONFIRMED_ADMIN,
+            SET_REPLICATION_MODE.rule(),
             "POST",
             "/replication/mode",
             "changes the replication mode of the running cluster",
             ClusterRoutes.SetMode.class,
             Promoted.class,
-            (fields, context) -> run(fields.toRequest(), context)));
+            (fields, context) ->
+                admin
+                    .call(SET_REPLICATION_MODE, fields.toRequest(), context.caller())
+                    .thenApply(ReplicationRoutes::promoted)));
   }
 
   private <A> Route<Route.NoParameters, A> viewRoute(
       String path, String summary, Class<A> responseType, Function<View, A> render) {
     return new Route<>(
-        Rule.CLUSTER_READ,
+        STATUS.rule(),
         "GET",
         path,
         summary,
@@ -190,36 +211,46 @@ public record ReplicationRoutes(AdminCalls admin, String bindAddress, long logSi
 
   private CompletableFuture<View> fetchView(RequestContext context) {
     NodeStatus local = admin.self().get();
+    return admin.status(context.deadline()).thenApply(status -> View.of(status, local));
+  }
+
+  private CompletableFuture<Reply> configure(Configure fields, RequestContext context) {
+    var settings =
+        ReplicationSettings.newBuilder()
+            .setRole(fields.role)
+            .setBindAddress(JsonFields.orEmpty(fields.bindAddress))
+            .setPrimaryAddress(JsonFields.orEmpty(fields.masterAddress))
+            .setHeartbeatIntervalS(optionalCount("heartbeat_interval", fields.heartbeatInterval))
+            .setLogSize(optionalCount("log_size", fields.logSize))
+            .setReconnectIntervalS(optionalCount("reconnect_interval", fields.reconnectInterval));
     return admin
-        .cluster()
-        .get()
-        .status(StatusRequest.getDefaultInstance(), context)
-        .thenApply(status -> View.of(status, local));
+        .call(CONFIGURE_REPLICATION, settings.build(), context.caller())
+        .thenApply(
+            it ->
+                new Reply(
+                    true, it.getRole().equals("primary") ? "Master" : "Replica", it.getMessage()));
   }
 
   private CompletableFuture<Promoted> promote(Promote fields, RequestContext context) {
-    return run(
-        PromotionRequest.newBuilder()
+    var request =
+        PromoteReplicaRequest.newBuilder()
             .setNode(Objects.requireNonNullElse(fields.node, admin.self().get().getNodeId()))
             .setAcceptLoss(JsonFields.isTrue(fields.acceptLoss))
-            .setDryRun(JsonFields.isTrue(fields.plan)),
-        context);
+            .setDryRun(JsonFields.isTrue(fields.plan));
+    return admin
+        .call(PROMOTE_REPLICA, request.build(), context.caller())
+        .thenApply(ReplicationRoutes::promoted);
   }
 
-  private CompletableFuture<Promoted> run(
-      PromotionRequest.Builder request, RequestContext context) {
-    return admin
-        .promote(request, context)
-        .thenApply(
-            reply ->
-                new Promoted(
-                    reply.getFrom(),
-                    reply.getTo(),
-                    reply.getDone(),
-                    reply.getEpoch(),
-                    reply.getUnavailableMs(),
-                    reply.getDataLossPossible(),
-                    reply.getMessage()));
+  private static Promoted promoted(PromotionReply reply) {
+    return new Promoted(
+        reply.getFrom(),
+        reply.getTo(),
+        reply.getDone(),
+        reply.getEpoch(),
+        reply.getUnavailableMs(),
+        reply.getDataLossPossible(),
+        reply.getMessage());
   }
 
   /**

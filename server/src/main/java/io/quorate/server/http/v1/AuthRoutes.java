@@ -1,7 +1,9 @@
 package io.quorate.server.http.v1;
 
+import static io.quorate.server.admin.AdminCallTable.CHANGE_POLICY;
+import static io.quorate.server.admin.AdminCallTable.GET_POLICY;
+import static io.quorate.server.admin.AdminCallTable.WHO_AM_I;
 import static io.quorate.server.http.route.JsonFields.orEmpty;
-import static io.quorate.server.security.Rule.UNCONFIRMED_ADMIN;
 
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import com.google.protobuf.ByteString;
@@ -11,36 +13,31 @@ import io.quorate.proto.v1.AuthRole;
 import io.quorate.proto.v1.AuthToken;
 import io.quorate.proto.v1.AuthUser;
 import io.quorate.proto.v1.ChangePolicyReply;
+import io.quorate.proto.v1.ChangePolicyRequest;
+import io.quorate.proto.v1.GetPolicyRequest;
 import io.quorate.proto.v1.Grant;
 import io.quorate.proto.v1.Permission;
 import io.quorate.proto.v1.RoleBinding;
 import io.quorate.proto.v1.UserLimits;
 import io.quorate.proto.v1.WhoAmIReply;
-import io.quorate.server.api.AuthApi;
-import io.quorate.server.http.route.AdminCalls;
+import io.quorate.proto.v1.WhoAmIRequest;
+import io.quorate.server.http.route.AdminRequestExecutor;
 import io.quorate.server.http.route.ApiCall;
 import io.quorate.server.http.route.HttpException;
 import io.quorate.server.http.route.JsonFields;
 import io.quorate.server.http.route.Route;
 import io.quorate.server.http.route.Route.NoParameters;
-import io.quorate.server.security.Authorizer;
-import io.quorate.server.security.Rule;
 import io.quorate.tls.BearerToken;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Defines the endpoints under {@code /v1/auth}, which manage users, roles and tokens.
- *
- * @param api supplies the access control API; throws RequestException while it is unavailable
- */
-public record AuthRoutes(Supplier<AuthApi> api, Authorizer authorizer) {
+/** Defines the endpoints under {@code /v1/auth}, which manage users, roles and tokens. */
+public record AuthRoutes(AdminRequestExecutor admin) {
   private static final String USER = "/v1/auth/users/{user}";
   private static final String ROLE = "/v1/auth/roles/{role}";
   private static final long MAX_TOKEN_TTL_MS = Duration.ofDays(36_525).toMillis();
@@ -187,9 +184,9 @@ public record AuthRoutes(Supplier<AuthApi> api, Authorizer authorizer) {
   public List<Route<?, ?>> all() {
     return List.of(
         Route.v1("GET", "/v1/auth/whoami", "whoAmI", "returns the caller's identity and grants")
-            .other(Rule.AUTHENTICATED, NoParameters.class, CallerIdentity.class, this::whoAmI),
+            .other(WHO_AM_I.rule(), NoParameters.class, CallerIdentity.class, this::whoAmI),
         Route.v1("GET", "/v1/auth", "getAccessPolicy", "lists all users, roles and tokens")
-            .other(UNCONFIRMED_ADMIN, NoParameters.class, AccessPolicy.class, this::policy),
+            .other(GET_POLICY.rule(), NoParameters.class, AccessPolicy.class, this::policy),
         change(
             Route.v1("PATCH", "/v1/auth", "setAccessControl", "turns access control on or off"),
             Enable.class,
@@ -236,7 +233,7 @@ public record AuthRoutes(Supplier<AuthApi> api, Authorizer authorizer) {
             (request, change) -> change.setRemoveGrants(role(request.role, request.grants))),
         Route.v1("POST", "/v1/auth/tokens", "createToken", "creates a bearer token for a user")
             .withStatuses(201)
-            .other(UNCONFIRMED_ADMIN, NewToken.class, IssuedToken.class, this::createToken),
+            .other(CHANGE_POLICY.rule(), NewToken.class, IssuedToken.class, this::createToken),
         change(
             Route.v1("DELETE", "/v1/auth/tokens/{id}", "revokeToken", "revokes a token"),
             TokenId.class,
@@ -247,16 +244,12 @@ public record AuthRoutes(Supplier<AuthApi> api, Authorizer authorizer) {
       Route.Builder route,
       Class<Q> type,
       BiFunction<Q, AuthChange.Builder, AuthChange.Builder> describe) {
-    return route.other(
-        UNCONFIRMED_ADMIN,
-        type,
-        ChangePolicyReply.class,
-        (request, call) -> apply(describe.apply(request, AuthChange.newBuilder()), call));
+    return admin.route(
+        route, CHANGE_POLICY, type, it -> toRequest(describe.apply(it, AuthChange.newBuilder())));
   }
 
-  private CompletableFuture<ChangePolicyReply> apply(AuthChange.Builder change, ApiCall call) {
-    return AdminCalls.callAs(
-        call.context().caller(), () -> api.get().change(change.build(), call.context()));
+  private static ChangePolicyRequest toRequest(AuthChange.Builder change) {
+    return ChangePolicyRequest.newBuilder().setChange(change).build();
   }
 
   private static AuthRole.Builder role(String name, List<RoleGrant> grants) {
@@ -266,12 +259,14 @@ public record AuthRoutes(Supplier<AuthApi> api, Authorizer authorizer) {
   }
 
   private CompletableFuture<CallerIdentity> whoAmI(NoParameters request, ApiCall call) {
-    return CompletableFuture.completedFuture(
-        CallerIdentity.of(authorizer.whoAmI(call.context().caller())));
+    return admin
+        .call(WHO_AM_I, WhoAmIRequest.getDefaultInstance(), call)
+        .thenApply(CallerIdentity::of);
   }
 
   private CompletableFuture<AccessPolicy> policy(NoParameters request, ApiCall call) {
-    return AdminCalls.callAs(call.context().caller(), () -> api.get().policy(call.context()))
+    return admin
+        .call(GET_POLICY, GetPolicyRequest.getDefaultInstance(), call)
         .thenApply(AccessPolicy::of);
   }
 
@@ -291,7 +286,8 @@ public record AuthRoutes(Supplier<AuthApi> api, Authorizer authorizer) {
             .setExpiresMs(expiresMs == null ? 0 : expiresMs)
             .setDescription(orEmpty(request.description));
     call.setResponseHeader("Cache-Control", "no-store");
-    return apply(AuthChange.newBuilder().setCreateToken(stored), call)
+    return admin
+        .call(CHANGE_POLICY, toRequest(AuthChange.newBuilder().setCreateToken(stored)), call)
         .thenApply(_ -> new IssuedToken(token.id(), token.secretText(), expiresMs));
   }
 }

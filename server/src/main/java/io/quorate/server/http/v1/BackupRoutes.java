@@ -9,7 +9,7 @@ import io.quorate.server.api.BackupApi;
 import io.quorate.server.api.BackupApi.BackupList;
 import io.quorate.server.api.BackupApi.BackupPlan;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.http.route.AdminCalls;
+import io.quorate.server.http.route.AdminRequestExecutor;
 import io.quorate.server.http.route.ApiCall;
 import io.quorate.server.http.route.Route;
 import io.quorate.server.http.route.Route.NoParameters;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record BackupRoutes(Supplier<@Nullable BackupApi> api, Authorizer authorizer) {
   record CreateBackup(
-      @JsonPropertyDescription(AdminCalls.DRY_RUN) @Nullable Boolean dryRun,
+      @JsonPropertyDescription(AdminRequestExecutor.DRY_RUN) @Nullable Boolean dryRun,
       @JsonPropertyDescription(
               "confirms that a directory without backups is the intended repository, and not the"
                   + " mount point of a missing disk")
@@ -53,7 +53,7 @@ public record BackupRoutes(Supplier<@Nullable BackupApi> api, Authorizer authori
       throw RequestException.refused(
           "this node is a mirror and has no backup repository; send this request to a member");
     }
-    return AdminCalls.run(
+    return AdminRequestExecutor.run(
         () -> {
           if (!isTrue(request.dryRun)) {
             authorizer.confirm(call.context().caller(), backups.command());

@@ -1,34 +1,44 @@
 package io.quorate.server.http.v1;
 
-import static io.quorate.server.http.route.AdminCalls.ACCEPT_LOSS;
-import static io.quorate.server.http.route.AdminCalls.DRY_RUN;
+import static io.quorate.server.admin.AdminCallTable.ELECTIONS;
+import static io.quorate.server.admin.AdminCallTable.GET_SCRUB;
+import static io.quorate.server.admin.AdminCallTable.ISOLATE_LEADER;
+import static io.quorate.server.admin.AdminCallTable.PROMOTE_REPLICA;
+import static io.quorate.server.admin.AdminCallTable.RECOVER_CLUSTER;
+import static io.quorate.server.admin.AdminCallTable.RESTORE_CLUSTER;
+import static io.quorate.server.admin.AdminCallTable.SET_AUTO_FAILOVER;
+import static io.quorate.server.admin.AdminCallTable.SET_REPLICATION_MODE;
+import static io.quorate.server.admin.AdminCallTable.START_SCRUB;
+import static io.quorate.server.admin.AdminCallTable.STATUS;
+import static io.quorate.server.admin.AdminCallTable.STEP_DOWN;
+import static io.quorate.server.admin.AdminCallTable.TRANSFER_LEADERSHIP;
+import static io.quorate.server.http.route.AdminRequestExecutor.ACCEPT_LOSS;
+import static io.quorate.server.http.route.AdminRequestExecutor.DRY_RUN;
 import static io.quorate.server.http.route.JsonFields.inRange;
 import static io.quorate.server.http.route.JsonFields.isTrue;
 import static io.quorate.server.http.route.JsonFields.orEmpty;
 import static io.quorate.server.security.Rule.CLUSTER_READ;
-import static io.quorate.server.security.Rule.UNCONFIRMED_ADMIN;
 
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.quorate.proto.v1.ClusterStatus;
-import io.quorate.proto.v1.ElectionList;
 import io.quorate.proto.v1.ElectionsRequest;
-import io.quorate.proto.v1.IsolateLeaderReply;
+import io.quorate.proto.v1.GetScrubRequest;
 import io.quorate.proto.v1.IsolateLeaderRequest;
-import io.quorate.proto.v1.LeaderChange;
-import io.quorate.proto.v1.LeaderSelection;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.proto.v1.PromotionReply;
-import io.quorate.proto.v1.PromotionRequest;
+import io.quorate.proto.v1.PromoteReplicaRequest;
+import io.quorate.proto.v1.RecoverClusterRequest;
 import io.quorate.proto.v1.ReplicationModeStatus;
 import io.quorate.proto.v1.ReplicationSummary;
-import io.quorate.proto.v1.ScrubReport;
-import io.quorate.proto.v1.ScrubRequest;
+import io.quorate.proto.v1.RestoreClusterRequest;
+import io.quorate.proto.v1.SetAutoFailoverRequest;
+import io.quorate.proto.v1.SetReplicationModeRequest;
+import io.quorate.proto.v1.StartScrubRequest;
+import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.StepDownRequest;
 import io.quorate.proto.v1.TransferRequest;
 import io.quorate.server.api.ClusterActivity;
-import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.http.route.AdminCalls;
+import io.quorate.server.http.route.AdminRequestExecutor;
 import io.quorate.server.http.route.ApiCall;
 import io.quorate.server.http.route.HttpException;
 import io.quorate.server.http.route.JsonFields;
@@ -44,7 +54,7 @@ import org.jspecify.annotations.Nullable;
  * Defines the endpoints under {@code /v1/cluster} and {@code /v1/replication}, which concern the
  * cluster as a whole. Any member serves them.
  */
-public record ClusterRoutes(AdminCalls admin) {
+public record ClusterRoutes(AdminRequestExecutor admin) {
   record Elections(
       @JsonPropertyDescription("the maximum number of leader changes, up to 1,000; default: 20")
           @Nullable Long limit) {}
@@ -93,17 +103,18 @@ public record ClusterRoutes(AdminCalls admin) {
               "if true, the change proceeds even though an unreachable replica may have been"
                   + " promoted")
           @Nullable Boolean acceptLoss) {
-    public PromotionRequest.Builder toRequest() {
+    public SetReplicationModeRequest toRequest() {
       if (mode.isEmpty()) {
         throw HttpException.invalid("mode must be async, semi-sync or sync");
       }
       if (syncQuorum != null && syncQuorum < 1) {
         throw HttpException.invalid("sync_quorum must be at least 1; found " + syncQuorum);
       }
-      return PromotionRequest.newBuilder()
+      return SetReplicationModeRequest.newBuilder()
           .setMode(mode)
           .setSyncQuorum(Objects.requireNonNullElse(syncQuorum, 0))
-          .setAcceptLoss(isTrue(acceptLoss));
+          .setAcceptLoss(isTrue(acceptLoss))
+          .build();
     }
   }
 
@@ -133,159 +144,140 @@ public record ClusterRoutes(AdminCalls admin) {
 
   public List<Route<?, ?>> all() {
     return List.of(
-        Route.v1("GET", "/v1/cluster", "getCluster", "returns the status of the cluster")
-            .other(
-                CLUSTER_READ,
-                NoParameters.class,
-                ClusterStatus.class,
-                (_, call) -> admin.status(call)),
-        Route.v1("GET", "/v1/cluster/elections", "listElections", "lists recent leader changes")
-            .other(CLUSTER_READ, Elections.class, ElectionList.class, this::elections),
+        admin.route(
+            Route.v1("GET", "/v1/cluster", "getCluster", "returns the status of the cluster"),
+            STATUS,
+            NoParameters.class,
+            _ -> StatusRequest.getDefaultInstance()),
+        admin.route(
+            Route.v1(
+                "GET", "/v1/cluster/elections", "listElections", "lists recent leader changes"),
+            ELECTIONS,
+            Elections.class,
+            ClusterRoutes::elections),
         Route.v1(
                 "GET",
                 "/v1/cluster/activity",
                 "getActivity",
                 "returns recent throughput and latency")
             .other(CLUSTER_READ, Activity.class, ClusterActivity.class, this::activity),
-        Route.v1("PUT", "/v1/cluster/leader", "transferLeadership", "makes a node the leader")
-            .other(UNCONFIRMED_ADMIN, Transfer.class, LeaderChange.class, this::transfer),
-        Route.v1("POST", "/v1/cluster/step-down", "stepDown", "makes the leader step down")
-            .other(UNCONFIRMED_ADMIN, NoParameters.class, LeaderChange.class, this::stepDown),
-        Route.v1(
+        admin.route(
+            Route.v1("PUT", "/v1/cluster/leader", "transferLeadership", "makes a node the leader"),
+            TRANSFER_LEADERSHIP,
+            Transfer.class,
+            it -> TransferRequest.newBuilder().setTarget(admin.resolve(it.node)).build()),
+        admin.route(
+            Route.v1("POST", "/v1/cluster/step-down", "stepDown", "makes the leader step down"),
+            STEP_DOWN,
+            NoParameters.class,
+            _ -> StepDownRequest.getDefaultInstance()),
+        admin.route(
+            Route.v1(
                 "POST",
                 "/v1/cluster/isolate-leader",
                 "isolateLeader",
-                "makes the leader ignore its peers, to test an election")
-            .other(UNCONFIRMED_ADMIN, Isolate.class, IsolateLeaderReply.class, this::isolate),
-        Route.v1("POST", "/v1/cluster/recover", "recoverCluster", "recovers from a lost quorum")
-            .other(UNCONFIRMED_ADMIN, Recover.class, PromotionReply.class, this::recover),
-        Route.v1("POST", "/v1/cluster/restore", "restoreCluster", "switches to a staged backup")
-            .other(UNCONFIRMED_ADMIN, Restore.class, PromotionReply.class, this::restore),
-        Route.v1("POST", "/v1/cluster/scrub", "startScrub", "starts comparing the members' data")
-            .other(
-                UNCONFIRMED_ADMIN,
-                Scrub.class,
-                ScrubReport.class,
-                (request, call) -> scrub(true, orEmpty(request.node), call)),
-        Route.v1("GET", "/v1/cluster/scrub", "getScrub", "reports the current or last scrub")
-            .other(
-                UNCONFIRMED_ADMIN,
-                NoParameters.class,
-                ScrubReport.class,
-                (_, call) -> scrub(false, "", call)),
+                "makes the leader ignore its peers, to test an election"),
+            ISOLATE_LEADER,
+            Isolate.class,
+            ClusterRoutes::isolate),
+        admin.route(
+            Route.v1(
+                "POST", "/v1/cluster/recover", "recoverCluster", "recovers from a lost quorum"),
+            RECOVER_CLUSTER,
+            Recover.class,
+            it ->
+                RecoverClusterRequest.newBuilder()
+                    .setAcceptLoss(isTrue(it.acceptLoss))
+                    .setDryRun(isTrue(it.dryRun))
+                    .build()),
+        admin.route(
+            Route.v1(
+                "POST", "/v1/cluster/restore", "restoreCluster", "switches to a staged backup"),
+            RESTORE_CLUSTER,
+            Restore.class,
+            ClusterRoutes::restore),
+        admin.route(
+            Route.v1(
+                "POST", "/v1/cluster/scrub", "startScrub", "starts comparing the members' data"),
+            START_SCRUB,
+            Scrub.class,
+            it -> StartScrubRequest.newBuilder().setNode(admin.resolve(orEmpty(it.node))).build()),
+        admin.route(
+            Route.v1("GET", "/v1/cluster/scrub", "getScrub", "reports the current or last scrub"),
+            GET_SCRUB,
+            NoParameters.class,
+            _ -> GetScrubRequest.getDefaultInstance()),
         Route.v1("GET", "/v1/replication", "getReplication", "returns the mode, replicas and lag")
             .other(
-                CLUSTER_READ,
+                STATUS.rule(),
                 NoParameters.class,
                 ReplicationOverview.class,
                 (_, call) -> admin.status(call).thenApply(ReplicationOverview::of)),
-        Route.v1("POST", "/v1/replication/promote", "promoteReplica", "promotes a replica")
-            .other(UNCONFIRMED_ADMIN, Promote.class, PromotionReply.class, this::promote),
-        Route.v1("PUT", "/v1/replication/mode", "setReplicationMode", "changes the mode")
-            .other(
-                UNCONFIRMED_ADMIN,
-                SetMode.class,
-                PromotionReply.class,
-                (request, call) ->
-                    admin.promote(
-                        request.toRequest().setTimeoutMs(call.options().timeoutMs()),
-                        call.context())),
-        Route.v1(
+        admin.route(
+            Route.v1("POST", "/v1/replication/promote", "promoteReplica", "promotes a replica"),
+            PROMOTE_REPLICA,
+            Promote.class,
+            it ->
+                PromoteReplicaRequest.newBuilder()
+                    .setNode(admin.resolve(orEmpty(it.node)))
+                    .setAcceptLoss(isTrue(it.acceptLoss))
+                    .setDryRun(isTrue(it.dryRun))
+                    .build()),
+        admin.route(
+            Route.v1("PUT", "/v1/replication/mode", "setReplicationMode", "changes the mode"),
+            SET_REPLICATION_MODE,
+            SetMode.class,
+            SetMode::toRequest),
+        admin.route(
+            Route.v1(
                 "PUT",
                 "/v1/replication/auto-failover",
                 "setAutoFailover",
-                "turns automatic failover on or off")
-            .other(
-                UNCONFIRMED_ADMIN, AutoFailover.class, PromotionReply.class, this::autoFailover));
+                "turns automatic failover on or off"),
+            SET_AUTO_FAILOVER,
+            AutoFailover.class,
+            it ->
+                SetAutoFailoverRequest.newBuilder()
+                    .setEnabled(it.enabled)
+                    .setDryRun(isTrue(it.dryRun))
+                    .build()));
   }
 
-  private CompletableFuture<ElectionList> elections(Elections request, ApiCall call) {
+  private static ElectionsRequest elections(Elections request) {
     long limit = request.limit == null ? 0 : inRange("limit", request.limit, 1, Integer.MAX_VALUE);
-    var elections = ElectionsRequest.newBuilder().setLimit((int) limit);
-    return admin.query(ClusterApi::elections, elections.build(), call);
+    return ElectionsRequest.newBuilder().setLimit((int) limit).build();
   }
 
   private CompletableFuture<ClusterActivity> activity(Activity request, ApiCall call) {
     long limit = ClusterActivity.RETENTION.toMillis();
     long windowMs =
         request.windowMs == null ? limit : inRange("window_ms", request.windowMs, 1, limit);
-    return admin.query(ClusterApi::activity, Duration.ofMillis(windowMs), call);
+    admin.requireServing().run();
+    return admin.services().activity(Duration.ofMillis(windowMs), call.context().deadline());
   }
 
-  private CompletableFuture<LeaderChange> transfer(Transfer request, ApiCall call) {
-    var transfer =
-        TransferRequest.newBuilder()
-            .setTarget(admin.resolve(request.node))
-            .setTimeoutMs(AdminCalls.changeTimeoutMs(call));
-    return admin.change(ClusterApi::transferLeadership, transfer.build(), call);
-  }
-
-  private CompletableFuture<LeaderChange> stepDown(NoParameters request, ApiCall call) {
-    var stepDown = StepDownRequest.newBuilder().setTimeoutMs(AdminCalls.changeTimeoutMs(call));
-    return admin.change(ClusterApi::stepDown, stepDown.build(), call);
-  }
-
-  private CompletableFuture<IsolateLeaderReply> isolate(Isolate request, ApiCall call) {
-    var isolate = IsolateLeaderRequest.newBuilder().setTimeoutMs(AdminCalls.changeTimeoutMs(call));
+  private static IsolateLeaderRequest isolate(Isolate request) {
+    var isolate = IsolateLeaderRequest.newBuilder();
     if (request.durationMs != null) {
       isolate.setDurationMs(request.durationMs);
     }
     if (request.term != null) {
       isolate.setTerm(inRange("term", request.term, 1, Long.MAX_VALUE));
     }
-    return admin.change(ClusterApi::isolateLeader, isolate.build(), call);
+    return isolate.build();
   }
 
-  private CompletableFuture<ScrubReport> scrub(boolean start, String node, ApiCall call) {
-    var scrub =
-        ScrubRequest.newBuilder()
-            .setStart(start)
-            .setNode(admin.resolve(node))
-            .setTimeoutMs(call.options().timeoutMs());
-    return admin.query(ClusterApi::scrub, scrub.build(), call);
-  }
-
-  private static PromotionRequest.Builder promotion(
-      @Nullable Boolean acceptLoss, @Nullable Boolean dryRun, ApiCall call) {
-    return PromotionRequest.newBuilder()
-        .setAcceptLoss(isTrue(acceptLoss))
-        .setDryRun(isTrue(dryRun))
-        .setTimeoutMs(call.options().timeoutMs());
-  }
-
-  private CompletableFuture<PromotionReply> recover(Recover request, ApiCall call) {
-    return admin.promote(
-        promotion(request.acceptLoss, request.dryRun, call)
-            .setLeaderSelection(LeaderSelection.ELECTED)
-            .setRecovery(true),
-        call.context());
-  }
-
-  private CompletableFuture<PromotionReply> restore(Restore request, ApiCall call) {
-    // A term of 0 would turn the request into an ordinary promotion.
-    PromotionRequest.Builder restore =
-        promotion(request.acceptLoss, request.dryRun, call)
-            .setBackupTerm(inRange("term", request.term, 1, Long.MAX_VALUE))
-            .setBackupIndex(inRange("index", request.index, 1, Long.MAX_VALUE));
+  private static RestoreClusterRequest restore(Restore request) {
+    var restore =
+        RestoreClusterRequest.newBuilder()
+            .setTerm(inRange("term", request.term, 1, Long.MAX_VALUE))
+            .setIndex(inRange("index", request.index, 1, Long.MAX_VALUE))
+            .setAcceptLoss(isTrue(request.acceptLoss))
+            .setDryRun(isTrue(request.dryRun));
     if (!restore.getDryRun() && !restore.getAcceptLoss()) {
       throw RequestException.refused(
           "a restore discards all later writes; to confirm, set \"accept_loss\": true");
     }
-    return admin.promote(restore, call.context());
-  }
-
-  private CompletableFuture<PromotionReply> promote(Promote request, ApiCall call) {
-    return admin.promote(
-        promotion(request.acceptLoss, request.dryRun, call)
-            .setNode(admin.resolve(orEmpty(request.node))),
-        call.context());
-  }
-
-  private CompletableFuture<PromotionReply> autoFailover(AutoFailover request, ApiCall call) {
-    return admin.promote(
-        promotion(false, request.dryRun, call)
-            .setLeaderSelection(
-                request.enabled ? LeaderSelection.ELECTED : LeaderSelection.APPOINTED),
-        call.context());
+    return restore.build();
   }
 }

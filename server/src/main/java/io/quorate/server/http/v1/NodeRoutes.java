@@ -1,28 +1,47 @@
 package io.quorate.server.http.v1;
 
-import static io.quorate.server.http.route.AdminCalls.NODE;
+import static io.quorate.server.admin.AdminCallTable.COMPACT_DISK;
+import static io.quorate.server.admin.AdminCallTable.CONFIGURE_REPLICATION;
+import static io.quorate.server.admin.AdminCallTable.DISCARD_BACKUP;
+import static io.quorate.server.admin.AdminCallTable.GET_RESYNC;
+import static io.quorate.server.admin.AdminCallTable.LIST_ROLLBACKS;
+import static io.quorate.server.admin.AdminCallTable.LOCAL_STATUS;
+import static io.quorate.server.admin.AdminCallTable.MEASURE_DISK;
+import static io.quorate.server.admin.AdminCallTable.PROMOTE_MIRROR;
+import static io.quorate.server.admin.AdminCallTable.READ_ROLLBACK;
+import static io.quorate.server.admin.AdminCallTable.STAGE_BACKUP;
+import static io.quorate.server.admin.AdminCallTable.START_RESYNC;
+import static io.quorate.server.http.route.AdminRequestExecutor.NODE;
 import static io.quorate.server.http.route.JsonFields.inRange;
 import static io.quorate.server.http.route.JsonFields.isTrue;
 import static io.quorate.server.http.v1.MemberRoutes.PATH;
 import static io.quorate.server.security.Rule.CLUSTER_ADMIN;
 import static io.quorate.server.security.Rule.CLUSTER_READ;
-import static io.quorate.server.security.Rule.UNCONFIRMED_ADMIN;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
-import io.quorate.proto.v1.DirectoryUsage;
+import com.google.protobuf.Message;
+import io.quorate.proto.v1.CompactDiskRequest;
+import io.quorate.proto.v1.DiscardBackupRequest;
+import io.quorate.proto.v1.GetResyncRequest;
+import io.quorate.proto.v1.ListRollbacksRequest;
+import io.quorate.proto.v1.LocalStatusRequest;
+import io.quorate.proto.v1.MeasureDiskRequest;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.PromoteMirrorReply;
 import io.quorate.proto.v1.PromoteMirrorRequest;
+import io.quorate.proto.v1.ReadRollbackReply;
+import io.quorate.proto.v1.ReadRollbackRequest;
 import io.quorate.proto.v1.ReplicationConfigured;
+import io.quorate.proto.v1.ReplicationSettings;
 import io.quorate.proto.v1.ResyncReply;
-import io.quorate.proto.v1.ResyncRequest;
-import io.quorate.proto.v1.Rollback;
-import io.quorate.proto.v1.RollbackReply;
-import io.quorate.proto.v1.RollbackRequest;
+import io.quorate.proto.v1.RollbackList;
 import io.quorate.proto.v1.RolledBackRecord;
-import io.quorate.server.api.ClusterApi;
+import io.quorate.proto.v1.StageBackupRequest;
+import io.quorate.proto.v1.StartResyncRequest;
+import io.quorate.server.admin.AdminCall;
 import io.quorate.server.config.LogLevel;
-import io.quorate.server.http.route.AdminCalls;
+import io.quorate.server.http.route.AdminRequestExecutor;
 import io.quorate.server.http.route.ApiCall;
 import io.quorate.server.http.route.HttpException;
 import io.quorate.server.http.route.JsonFields;
@@ -38,7 +57,7 @@ import org.jspecify.annotations.Nullable;
  * Defines the endpoints under {@code /v1/nodes} and {@code /v1/mirrors} that concern one node's own
  * files. Only that node serves them, and the others redirect or forward to it.
  */
-public record NodeRoutes(AdminCalls admin) {
+public record NodeRoutes(AdminRequestExecutor admin) {
   record StageBackup(
       @JsonPropertyDescription(NODE) String node,
       @JsonPropertyDescription(
@@ -75,14 +94,12 @@ public record NodeRoutes(AdminCalls admin) {
           @Nullable Boolean acceptLoss,
       @JsonPropertyDescription("if true, proceeds even if the original cluster has a leader")
           @Nullable Boolean force,
-      @JsonPropertyDescription(AdminCalls.DRY_RUN) @Nullable Boolean dryRun) {}
+      @JsonPropertyDescription(AdminRequestExecutor.DRY_RUN) @Nullable Boolean dryRun) {}
 
   record RollbackName(
       @JsonPropertyDescription(NODE) String node,
       String name,
       @JsonPropertyDescription(DocumentFields.PAGE) @Nullable String page) {}
-
-  public record RollbackList(List<Rollback> rollbacks) {}
 
   /** The last value that the rolled-back writes gave to a key or a document. */
   record RolledBackValue(
@@ -117,7 +134,7 @@ public record NodeRoutes(AdminCalls admin) {
   record RollbackPage(
       List<RolledBackValue> items,
       @JsonPropertyDescription(DocumentFields.NEXT_PAGE) @Nullable String nextPage) {
-    static RollbackPage of(RollbackReply reply) {
+    static RollbackPage of(ReadRollbackReply reply) {
       return new RollbackPage(
           reply.getRecordsList().stream().map(RolledBackValue::of).toList(),
           JsonFields.unsignedUnlessZero(reply.getNext()));
@@ -127,58 +144,47 @@ public record NodeRoutes(AdminCalls admin) {
   public List<Route<?, ?>> all() {
     return List.of(
         Route.v1("GET", PATH, "getNode", "returns the status that a node reports for itself")
-            .other(
-                CLUSTER_READ,
-                Target.class,
-                NodeStatus.class,
-                (target, call) ->
-                    admin.onNodeOrForward(
-                        target.node(), call, admin.self(), ClusterApi::memberStatus)),
-        resyncRoute(
+            .other(LOCAL_STATUS.rule(), Target.class, NodeStatus.class, this::status),
+        onNode(
             Route.v1("POST", PATH + "/resync", "startResync", "starts copying the leader's data"),
-            ResyncRequest.newBuilder().setStart(true).build()),
-        resyncRoute(
+            START_RESYNC,
+            StartResyncRequest.getDefaultInstance()),
+        onNode(
             Route.v1("GET", PATH + "/resync", "getResync", "reports a resync or a staged backup"),
-            ResyncRequest.getDefaultInstance()),
+            GET_RESYNC,
+            GetResyncRequest.getDefaultInstance()),
         Route.v1("PUT", PATH + "/staged-backup", "stageBackup", "starts copying a backup")
-            .other(UNCONFIRMED_ADMIN, StageBackup.class, ResyncReply.class, this::stageBackup),
-        resyncRoute(
+            .other(STAGE_BACKUP.rule(), StageBackup.class, ResyncReply.class, this::stageBackup),
+        onNode(
             Route.v1("DELETE", PATH + "/staged-backup", "discardBackup", "deletes a staged backup"),
-            ResyncRequest.newBuilder().setDiscard(true).build()),
-        Route.v1("GET", PATH + "/disk", "getDiskUsage", "measures the parts of a data directory")
-            .other(
-                CLUSTER_READ,
-                Target.class,
-                DirectoryUsage.class,
-                (target, call) -> admin.onNode(target.node(), call, admin.handlers()::measureDisk)),
-        Route.v1("POST", PATH + "/compact", "compactDisk", "frees the space of deleted records")
-            .other(
-                CLUSTER_ADMIN,
-                Target.class,
-                DirectoryUsage.class,
-                (target, call) -> admin.onNode(target.node(), call, admin.handlers()::compactDisk)),
+            DISCARD_BACKUP,
+            DiscardBackupRequest.getDefaultInstance()),
+        onNode(
+            Route.v1(
+                "GET", PATH + "/disk", "getDiskUsage", "measures the parts of a data directory"),
+            MEASURE_DISK,
+            MeasureDiskRequest.getDefaultInstance()),
+        onNode(
+            Route.v1(
+                "POST", PATH + "/compact", "compactDisk", "frees the space of deleted records"),
+            COMPACT_DISK,
+            CompactDiskRequest.getDefaultInstance()),
         Route.v1("GET", PATH + "/rollbacks", "listRollbacks", "lists sets of rolled-back writes")
-            .other(
-                UNCONFIRMED_ADMIN,
-                Target.class,
-                RollbackList.class,
-                (target, call) ->
-                    rollbacks(target.node(), RollbackRequest.getDefaultInstance(), call)
-                        .thenApply(reply -> new RollbackList(reply.getRollbacksList()))),
+            .other(LIST_ROLLBACKS.rule(), Target.class, RollbackList.class, this::rollbacks),
         Route.v1("GET", PATH + "/rollbacks/{name}", "getRollback", "returns rolled-back values")
-            .other(UNCONFIRMED_ADMIN, RollbackName.class, RollbackPage.class, this::rollback),
+            .other(READ_ROLLBACK.rule(), RollbackName.class, RollbackPage.class, this::rollback),
         Route.v1(
                 "PUT",
                 PATH + "/replication-settings",
                 "configureReplication",
                 "saves replication settings, which take effect at the next start")
-            .other(CLUSTER_ADMIN, Settings.class, ReplicationConfigured.class, this::configure),
-        Route.v1("GET", PATH + "/log-level", "getLogLevel", "returns a node's log level")
             .other(
-                CLUSTER_READ,
-                Target.class,
-                NodeLogLevel.class,
-                (target, call) -> admin.onNode(target.node(), call, NodeLogLevel::current)),
+                CONFIGURE_REPLICATION.rule(),
+                Settings.class,
+                ReplicationConfigured.class,
+                this::configure),
+        Route.v1("GET", PATH + "/log-level", "getLogLevel", "returns a node's log level")
+            .other(CLUSTER_READ, Target.class, NodeLogLevel.class, this::logLevel),
         Route.v1(
                 "PUT",
                 PATH + "/log-level",
@@ -191,70 +197,74 @@ public record NodeRoutes(AdminCalls admin) {
                 "promoteMirror",
                 "turns a mirror into the only voter of a new cluster")
             .other(
-                UNCONFIRMED_ADMIN,
+                PROMOTE_MIRROR.rule(),
                 PromoteMirror.class,
                 PromoteMirrorReply.class,
                 this::promoteMirror));
   }
 
-  private Route<?, ?> resyncRoute(Route.Builder route, ResyncRequest request) {
+  private <Q extends Message, A extends Message> Route<Target, A> onNode(
+      Route.Builder route, AdminCall<Q, A> entry, Q request) {
     return route.other(
-        UNCONFIRMED_ADMIN,
+        entry.rule(),
         Target.class,
-        ResyncReply.class,
-        (target, call) -> resync(target.node(), request, call));
+        entry.replyType(),
+        (target, call) -> onNode(target.node(), entry, request, call));
   }
 
-  private CompletableFuture<ResyncReply> resync(String node, ResyncRequest request, ApiCall call) {
-    return admin.onNode(
-        node, call, () -> admin.handlers().resync(request, call.context().caller()));
+  private <Q extends Message, A extends Message> CompletableFuture<A> onNode(
+      String node, AdminCall<Q, A> entry, Q request, ApiCall call) {
+    return admin.onNode(node, call, () -> admin.call(entry, request, call));
+  }
+
+  /** Unlike the gRPC call, this reports the contacted node even while it is not serving. */
+  private CompletableFuture<NodeStatus> status(Target target, ApiCall call) {
+    return admin.isLocal(target.node())
+        ? completedFuture(admin.self().get())
+        : admin.onNodeOrForward(
+            target.node(), LOCAL_STATUS, LocalStatusRequest.getDefaultInstance(), call);
   }
 
   private CompletableFuture<ResyncReply> stageBackup(StageBackup request, ApiCall call) {
     var copy =
-        ResyncRequest.newBuilder()
-            .setStart(true)
+        StageBackupRequest.newBuilder()
             .setRepository(request.repository)
             .setBackup(request.backup)
-            .setTargetTerm(inRange("term", request.term, 1, Long.MAX_VALUE))
-            .setTargetIndex(inRange("index", request.index, 1, Long.MAX_VALUE));
-    return resync(request.node, copy.build(), call);
+            .setTerm(inRange("term", request.term, 1, Long.MAX_VALUE))
+            .setIndex(inRange("index", request.index, 1, Long.MAX_VALUE));
+    return onNode(request.node, STAGE_BACKUP, copy.build(), call);
   }
 
-  private CompletableFuture<RollbackReply> rollbacks(
-      String node, RollbackRequest request, ApiCall call) {
-    return admin.onNodeOrForward(
-        node,
-        call,
-        () -> admin.handlers().rollbacks(request, call.context().caller()),
-        (api, member, context) -> api.memberRollbacks(member, request, context));
+  private CompletableFuture<RollbackList> rollbacks(Target target, ApiCall call) {
+    var list = ListRollbacksRequest.getDefaultInstance();
+    return admin.onNodeOrForward(target.node(), LIST_ROLLBACKS, list, call);
   }
 
   private CompletableFuture<RollbackPage> rollback(RollbackName request, ApiCall call) {
     long from = request.page == null ? 0 : JsonFields.parseUnsigned("page", request.page);
     var read =
-        RollbackRequest.newBuilder()
+        ReadRollbackRequest.newBuilder()
             .setName(request.name)
             .setFrom(inRange("page", from, 0, Long.MAX_VALUE));
-    return rollbacks(request.node, read.build(), call).thenApply(RollbackPage::of);
+    return admin
+        .onNodeOrForward(request.node, READ_ROLLBACK, read.build(), call)
+        .thenApply(RollbackPage::of);
   }
 
   private CompletableFuture<ReplicationConfigured> configure(Settings request, ApiCall call) {
     var settings =
-        new AdminCalls.Configure(
-            request.role,
-            request.bindAddress,
-            request.primaryAddress,
-            seconds("heartbeat_interval_ms", request.heartbeatIntervalMs),
-            request.logSize,
-            seconds("reconnect_interval_ms", request.reconnectIntervalMs));
-    return admin.onNode(
-        request.node,
-        call,
-        () ->
-            ReplicationConfigured.newBuilder()
-                .setMessage(settings.save(admin.handlers()).message())
-                .build());
+        ReplicationSettings.newBuilder()
+            .setRole(request.role)
+            .setBindAddress(JsonFields.orEmpty(request.bindAddress))
+            .setPrimaryAddress(JsonFields.orEmpty(request.primaryAddress))
+            .setHeartbeatIntervalS(seconds("heartbeat_interval_ms", request.heartbeatIntervalMs))
+            .setLogSize(JsonFields.optionalCount("log_size", request.logSize))
+            .setReconnectIntervalS(seconds("reconnect_interval_ms", request.reconnectIntervalMs));
+    return onNode(request.node, CONFIGURE_REPLICATION, settings.build(), call);
+  }
+
+  private CompletableFuture<NodeLogLevel> logLevel(Target target, ApiCall call) {
+    return admin.onNode(target.node(), call, () -> completedFuture(NodeLogLevel.current()));
   }
 
   private CompletableFuture<NodeLogLevel> setLogLevel(SetLogLevel request, ApiCall call) {
@@ -263,15 +273,16 @@ public record NodeRoutes(AdminCalls admin) {
         call,
         () -> {
           ProcessLogLevel.set(request.level);
-          return NodeLogLevel.current();
+          return completedFuture(NodeLogLevel.current());
         });
   }
 
-  private static @Nullable Long seconds(String name, @Nullable Long millis) {
-    if (millis != null && millis % 1000 != 0) {
+  private static int seconds(String name, @Nullable Long given) {
+    int millis = JsonFields.optionalCount(name, given);
+    if (millis % 1000 != 0) {
       throw HttpException.invalid("\"" + name + "\" must be a multiple of 1000; found " + millis);
     }
-    return millis == null ? null : millis / 1000;
+    return millis / 1000;
   }
 
   private CompletableFuture<PromoteMirrorReply> promoteMirror(PromoteMirror request, ApiCall call) {
@@ -281,9 +292,6 @@ public record NodeRoutes(AdminCalls admin) {
             .setForce(isTrue(request.force))
             .setDryRun(isTrue(request.dryRun))
             .build();
-    return admin.onNode(
-        request.node,
-        call,
-        () -> admin.handlers().promoteMirror(promotion, call.context().caller()));
+    return onNode(request.node, PROMOTE_MIRROR, promotion, call);
   }
 }

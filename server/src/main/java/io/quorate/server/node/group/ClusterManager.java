@@ -7,6 +7,7 @@ import io.quorate.proto.internal.v1.Identity;
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.PeerFrame.KindCase;
 import io.quorate.proto.v1.Topology;
+import io.quorate.server.admin.AdminForwarder;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.ClusterRegistry;
@@ -14,6 +15,7 @@ import io.quorate.server.cluster.CommandProposer;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.cluster.StateMachineClusterRegistry;
 import io.quorate.server.cluster.admin.ActivityService;
+import io.quorate.server.cluster.admin.AuthAdmin;
 import io.quorate.server.cluster.admin.ClusterAdmin;
 import io.quorate.server.cluster.admin.LoadService;
 import io.quorate.server.cluster.admin.MemberResponses;
@@ -36,8 +38,8 @@ import io.quorate.server.cluster.status.LocalNodeStatusSupplier;
 import io.quorate.server.cluster.status.StatusService;
 import io.quorate.server.concurrent.VirtualThreadExecutor;
 import io.quorate.server.config.ElectionSettings;
+import io.quorate.server.config.SecuritySettings;
 import io.quorate.server.metrics.ActivityHistory;
-import io.quorate.server.peer.GrpcPeerAdminClient;
 import io.quorate.server.peer.GrpcPeerStatusClient;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.ratis.RatisGroup;
@@ -61,7 +63,7 @@ final class ClusterManager implements AutoCloseable {
   final JoinService joinService;
   final NodeStatusPopulator statusDetails;
   final LocalNodeStatusSupplier localStatus;
-  final ClusterAdmin api;
+  final GroupAdmin admin;
 
   private final GroupCoreComponents core;
   private final RatisGroup replicator;
@@ -150,34 +152,41 @@ final class ClusterManager implements AutoCloseable {
             new GrpcPeerStatusClient(core.peerConnections),
             groupHealth.links::lastKnown);
     core.metrics.failureTolerance(statusService::localFailureTolerance);
-    this.api =
-        new ClusterAdmin(
+    var isolation =
+        new LeaderIsolation(
             replicator,
-            statusService,
+            reconfiguration,
+            leadership.intents,
+            leadership,
+            new GrpcPeerStatusClient(core.peerConnections),
+            core.dispatcher::onIsolationEnded,
+            core.config.electionTimeoutLimit(),
+            threads);
+    var members =
+        new MembershipAdmin(
+            replicator, reconfiguration, registration, reconciler, health, proposals);
+    boolean authRequired = core.config.get(SecuritySettings.AUTH_REQUIRED);
+    this.admin =
+        new GroupAdmin(
+            new AdminForwarder(replicator, core.node.members()),
+            new ClusterAdmin(
+                replicator,
+                statusService,
+                leadership.transfer,
+                isolation,
+                drain,
+                members,
+                checks.scrub::start,
+                checks.scrub::report),
+            new AuthAdmin(core.state, requests.writes, core.node.security(), authRequired),
+            elections,
             new ActivityService(replicator, core.peerConnections, activity::recent),
             new LoadService(
                 core.node.load(),
                 (request, deadline) ->
                     MemberResponses.collect(replicator, core.peerConnections, request, deadline),
                 topology,
-                core.node.authorizer()),
-            elections,
-            leadership.transfer,
-            new LeaderIsolation(
-                replicator,
-                reconfiguration,
-                leadership.intents,
-                leadership,
-                new GrpcPeerStatusClient(core.peerConnections),
-                core.dispatcher::onIsolationEnded,
-                core.config.electionTimeoutLimit(),
-                threads),
-            drain,
-            new MembershipAdmin(
-                replicator, reconfiguration, registration, reconciler, health, proposals),
-            new GrpcPeerAdminClient(core.node.members()),
-            checks.scrub::handle,
-            core.node.authorizer());
+                core.node.authorizer()));
     registerPeerHandlers(failureReports);
     core.statusFields.add(
         status -> status.addAllWaitingReplacements(joinService.waitingReplacements()));

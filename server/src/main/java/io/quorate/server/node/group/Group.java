@@ -4,18 +4,15 @@ import io.quorate.command.Command;
 import io.quorate.proto.internal.v1.HelloReply;
 import io.quorate.proto.internal.v1.HelloRequest;
 import io.quorate.proto.v1.AuthChange;
+import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.proto.v1.StatusRequest;
-import io.quorate.server.api.AuthApi;
-import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.Principal;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.TopologySource;
 import io.quorate.server.backup.archive.ArchiveSource;
-import io.quorate.server.cluster.admin.AuthAdmin;
 import io.quorate.server.cluster.election.LeadershipHooks;
 import io.quorate.server.cluster.election.WitnessLeadershipTransfer;
 import io.quorate.server.cluster.membership.JoinService;
@@ -30,7 +27,6 @@ import io.quorate.server.config.SharedSettings;
 import io.quorate.server.config.WatchSettings;
 import io.quorate.server.etcd.EtcdMember;
 import io.quorate.server.health.MemberHealth;
-import io.quorate.server.peer.GrpcPeerAdminClient;
 import io.quorate.server.peer.PeerRequestDispatcher;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.MajorityCommitPolicy;
@@ -51,14 +47,15 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
  * One replication group on this node. This class creates the group's parts in dependency order,
  * starts their background tasks in {@link #start}, and closes everything in reverse order.
  *
- * <p>A group opens no client port itself. It serves clients through {@link #kv} and {@link
- * #clusterApi}, and other nodes through {@link #peerDispatcher} and {@link #joinService}.
+ * <p>A group opens no client port itself. It serves clients through {@link #kv} and {@link #admin},
+ * and other nodes through {@link #peerDispatcher} and {@link #joinService}.
  */
 public final class Group implements AutoCloseable {
   private static final Duration CATCH_UP_RETRY_INTERVAL = Duration.ofMillis(100);
@@ -99,7 +96,12 @@ public final class Group implements AutoCloseable {
                 core, leadership, requests, checks, health, () -> topology().current()));
     this.archive = new GroupArchiveSource(core, requests.reader);
     this.shipping =
-        new GroupShipping(core, requests.reader, cluster.api, monitor.replicas, health.member);
+        new GroupShipping(
+            core,
+            requests.reader,
+            cluster.admin.cluster().status(),
+            monitor.replicas,
+            health.member);
     this.settingWarnings =
         new OverriddenSettingWarnings(
             core.config, core.replicator, core.witness, requests::writeQuorumStatus);
@@ -259,17 +261,9 @@ public final class Group implements AutoCloseable {
     return cluster.drain.isDraining();
   }
 
-  /** Returns the API that reads and changes the access control policy. */
-  public AuthApi authApi() {
-    return new AuthAdmin(
-        core.replicator,
-        core.state,
-        requests.reader,
-        requests.writes,
-        new GrpcPeerAdminClient(core.node.members())::changePolicy,
-        core.node.authorizer(),
-        core.node.security(),
-        core.config.get(SecuritySettings.AUTH_REQUIRED));
+  /** Reads the access control policy, with the token hashes. The read is linearizable. */
+  public CompletableFuture<AuthPolicy> policy(RequestContext call) {
+    return requests.reader.authPolicy(call);
   }
 
   /** Returns the API that serves client reads and writes. */
@@ -315,8 +309,8 @@ public final class Group implements AutoCloseable {
     return archive;
   }
 
-  public ClusterApi clusterApi() {
-    return cluster.api;
+  public GroupAdmin admin() {
+    return cluster.admin;
   }
 
   /** Returns the names and current addresses of the nodes that this group knows. Never blocks. */
@@ -340,10 +334,7 @@ public final class Group implements AutoCloseable {
   }
 
   private ClusterStatus clusterStatus(Duration timeout) {
-    return cluster
-        .api
-        .status(StatusRequest.getDefaultInstance(), RequestContext.internal(timeout))
-        .join();
+    return admin().cluster().status().cluster(Deadline.after(timeout)).join();
   }
 
   /**

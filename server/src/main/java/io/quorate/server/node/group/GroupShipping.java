@@ -5,11 +5,9 @@ import io.quorate.proto.internal.v1.UpstreamInfo;
 import io.quorate.proto.internal.v1.UpstreamNode;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Consistency;
-import io.quorate.proto.v1.StatusRequest;
-import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.Deadline;
-import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.TopologySource;
+import io.quorate.server.cluster.status.StatusService;
 import io.quorate.server.config.NodeSettings;
 import io.quorate.server.config.RequestSettings;
 import io.quorate.server.health.MemberHealth;
@@ -34,18 +32,18 @@ final class GroupShipping implements Upstream {
 
   private final GroupCoreComponents core;
   private final ReadService reader;
-  private final ClusterApi cluster;
+  private final StatusService statusService;
   private final MirrorTracker mirrors;
 
   GroupShipping(
       GroupCoreComponents core,
       ReadService reader,
-      ClusterApi cluster,
+      StatusService statusService,
       ReplicaStatusPublisher replicas,
       MemberHealth health) {
     this.core = core;
     this.reader = reader;
-    this.cluster = cluster;
+    this.statusService = statusService;
     this.mirrors = new MirrorTracker(core.holds, System::nanoTime);
     this.topology =
         new GroupTopologySource(
@@ -149,7 +147,7 @@ final class GroupShipping implements Upstream {
   }
 
   @Override
-  public CompletableFuture<ClusterStatus> clusterStatus(StatusRequest request, Deadline deadline) {
-    return cluster.status(request, RequestContext.internal(deadline.remaining()));
+  public CompletableFuture<ClusterStatus> clusterStatus(Deadline deadline) {
+    return statusService.cluster(deadline);
   }
 }

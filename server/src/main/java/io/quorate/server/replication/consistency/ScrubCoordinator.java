@@ -6,7 +6,6 @@ import io.quorate.engine.StoredRecordIdentity;
 import io.quorate.proto.internal.v1.CompareReply;
 import io.quorate.proto.internal.v1.CompareRequest;
 import io.quorate.proto.v1.ScrubReport;
-import io.quorate.proto.v1.ScrubRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.concurrent.Ticker;
@@ -93,18 +92,21 @@ public final class ScrubCoordinator implements AutoCloseable {
             POLL_INTERVAL, this::isDue, new BackgroundTask("quorate-scrub", this::poll));
   }
 
-  /**
-   * Starts a scrub if the request asks for one and none is running. Returns the report of the
-   * running scrub, or of the last one if none is running. Thread-safe.
-   */
-  public synchronized ScrubReport handle(ScrubRequest request, Set<String> ids) {
+  /** Starts a scrub of the members with the given IDs unless one is running, and reports on it. */
+  public synchronized ScrubReport start(Set<String> ids) {
     ScrubReport running = progress;
-    if (running == null && request.getStart()) {
+    if (running == null) {
       running = ScrubParticipant.RUNNING;
       progress = running;
       requestedIds = ids;
       task.wake();
     }
+    return running;
+  }
+
+  /** Returns the progress of the running scrub, or the result of the last one. */
+  public synchronized ScrubReport report() {
+    ScrubReport running = progress;
     return running == null ? localSnapshot.report() : running;
   }
 

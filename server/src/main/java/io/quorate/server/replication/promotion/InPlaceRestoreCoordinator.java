@@ -4,7 +4,7 @@ import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.PromotionReply;
-import io.quorate.proto.v1.PromotionRequest;
+import io.quorate.proto.v1.RestoreClusterRequest;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.Ballot;
@@ -42,7 +42,7 @@ final class InPlaceRestoreCoordinator {
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(10);
 
   private final PromotionRpcClient rpc;
-  private final Consumer<PromotionRequest> resume;
+  private final Consumer<Promotion> resume;
 
   /**
    * Creates a coordinator.
@@ -50,7 +50,7 @@ final class InPlaceRestoreCoordinator {
    * @param resume a callback that returns the members to service with their existing data if the
    *     restore is aborted after their logs were frozen
    */
-  InPlaceRestoreCoordinator(PromotionRpcClient rpc, Consumer<PromotionRequest> resume) {
+  InPlaceRestoreCoordinator(PromotionRpcClient rpc, Consumer<Promotion> resume) {
     this.rpc = rpc;
     this.resume = resume;
   }
@@ -59,8 +59,8 @@ final class InPlaceRestoreCoordinator {
    * Restores the cluster from the backup, or only reports the effect if the request is a dry run. A
    * restore discards all writes that were made after the backup.
    */
-  PromotionReply run(PromotionRequest request) {
-    TermIndex backupEnd = new TermIndex(request.getBackupTerm(), request.getBackupIndex());
+  PromotionReply run(RestoreClusterRequest request) {
+    TermIndex backupEnd = new TermIndex(request.getTerm(), request.getIndex());
     MemberStates states = rpc.queryStates(PromotionRpcClient.BUSY_TIMEOUT);
     Deadline deadline = Deadline.after(ELECTION_TIMEOUT);
     while (!states.acceptsWrites(states.leader()) && !deadline.isPast()) {
@@ -94,7 +94,7 @@ final class InPlaceRestoreCoordinator {
       try {
         // The restore has been aborted, so promote the leader again to make the members resume
         // accepting log entries.
-        resume.accept(PromotionRequest.newBuilder().setNode(leader).build());
+        resume.accept(Promotion.of(leader));
       } catch (RequestException resumeFailure) {
         // Only log the failure, because the members retry on their own once a quorum is reachable.
         LOG.info(

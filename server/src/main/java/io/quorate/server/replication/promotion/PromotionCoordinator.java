@@ -2,9 +2,9 @@ package io.quorate.server.replication.promotion;
 
 import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.proto.internal.v1.QueryState;
-import io.quorate.proto.v1.LeaderSelection;
 import io.quorate.proto.v1.PromotionReply;
-import io.quorate.proto.v1.PromotionRequest;
+import io.quorate.proto.v1.RestoreClusterRequest;
+import io.quorate.proto.v1.SetReplicationModeRequest;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.peer.PromotionTransport;
@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
@@ -84,19 +85,73 @@ public final class PromotionCoordinator {
   }
 
   /**
-   * Promotes the node named in the request, or restores all members from a backup. If the request
-   * asks only for a plan, returns the expected data loss and changes nothing.
+   * Runs a promotion. A dry run returns the expected data loss and changes nothing.
    *
    * @throws RequestException if the promotion fails. Nothing has changed unless the outcome is
    *     {@code UNKNOWN} or the code is {@code ABANDONED}, which means that a member other than the
    *     requested one is now the primary
    */
-  public PromotionReply promote(PromotionRequest request) {
-    if (request.getDryRun()) {
-      PromotionReply plan = run(request);
-      return request.getRecovery()
-          ? plan.toBuilder().setUncommitted(rpc.uncommittedWrites()).build()
-          : plan;
+  public PromotionReply promote(Promotion request) {
+    long startNanos = System.nanoTime();
+    PromotionReply reply =
+        coordinate(
+            request.node(),
+            request.dryRun(),
+            states -> {
+              if (request.kind() == Promotion.Kind.REPLACE) {
+                requireNoTemporaryPrimary(states);
+              }
+              return new PromotionExecutor(rpc, request, null, startNanos).run(states);
+            });
+    return request.dryRun() && request.kind() == Promotion.Kind.RECOVER
+        ? reply.toBuilder().setUncommitted(rpc.uncommittedWrites()).build()
+        : reply;
+  }
+
+  /** Changes the replication mode. Fails like {@link #promote}. */
+  public PromotionReply setMode(SetReplicationModeRequest request, Duration timeout) {
+    long startNanos = System.nanoTime();
+    if (request.getMode().isEmpty()) {
+      throw RequestException.invalid("a mode change requires a mode");
+    }
+    return coordinate(
+        "",
+        /* dryRun= */ false,
+        states -> {
+          requireNoTemporaryPrimary(states);
+          var again =
+              new Promotion(
+                  Promotion.Kind.REPLACE, states.leader(), request.getAcceptLoss(), false, timeout);
+          return ReplicationModeChange.run(
+              request,
+              states,
+              change -> new PromotionExecutor(rpc, again, change, startNanos).run(states));
+        });
+  }
+
+  /** Restores all members from the backup that they have staged. Fails like {@link #promote}. */
+  public PromotionReply restore(RestoreClusterRequest request) {
+    if (request.getTerm() <= 0) {
+      throw RequestException.invalid(
+          "a restore requires a positive term; found " + request.getTerm());
+    }
+    return coordinate("", request.getDryRun(), _ -> restore.run(request));
+  }
+
+  /**
+   * Queries the members, and runs an operation on their states unless another is in progress.
+   *
+   * @param target the member that the operation needs, or an empty string
+   */
+  private PromotionReply coordinate(
+      String target, boolean dryRun, Function<MemberStates, PromotionReply> operation) {
+    Supplier<PromotionReply> run =
+        () -> {
+          rpc.redial();
+          return operation.apply(queryUnlessContended(target, dryRun));
+        };
+    if (dryRun) {
+      return run.get();
     }
     if (!requestInProgress.compareAndSet(false, true)) {
       throw promotionInProgress(
@@ -106,7 +161,7 @@ public final class PromotionCoordinator {
     try {
       // This node may already be running a promotion that it started automatically. Such a
       // promotion is usually short, so wait briefly instead of rejecting the request.
-      return runExclusively(PromotionRpcClient.BUSY_TIMEOUT, () -> run(request));
+      return runExclusively(PromotionRpcClient.BUSY_TIMEOUT, run);
     } finally {
       acceptor.announcePromotion(Duration.ZERO);
       requestInProgress.set(false);
@@ -135,8 +190,8 @@ public final class PromotionCoordinator {
           }
           // A request without a target would replace a leader that has responded in the meantime.
           String target = leader.isEmpty() ? reachableLeader(states) : leader;
-          PromotionRequest request = PromotionRequest.newBuilder().setNode(target).build();
-          return new PromotionExecutor(rpc, request, null, System.nanoTime()).run(states);
+          return new PromotionExecutor(rpc, Promotion.of(target), null, System.nanoTime())
+              .run(states);
         });
   }
 
@@ -155,37 +210,22 @@ public final class PromotionCoordinator {
     }
   }
 
-  private PromotionReply run(PromotionRequest request) {
-    long startNanos = System.nanoTime();
-    rpc.redial();
-    MemberStates states = queryUnlessContended(request);
-    if (states.pendingMode().isPresent()
-        && request.getLeaderSelection() == LeaderSelection.SAME
-        && request.getBackupTerm() == 0) {
+  private static void requireNoTemporaryPrimary(MemberStates states) {
+    if (states.pendingMode().isPresent()) {
       // The operator expects a fixed primary, but this promotion would end with an election.
       throw RequestException.refused(
           "the cluster has a temporary primary because a promotion has not completed; run `quorate"
               + " recover quorum` first");
     }
-    if (!request.getMode().isEmpty()) {
-      return ReplicationModeChange.run(
-          request,
-          states,
-          (promotion, change) ->
-              new PromotionExecutor(rpc, promotion, change, startNanos).run(states));
-    }
-    return request.getBackupTerm() > 0
-        ? restore.run(request)
-        : new PromotionExecutor(rpc, request, null, startNanos).run(states);
   }
 
   /**
    * Returns whether the promotion needs a replica that has not responded. The requested target is
    * always needed. Any other replica is needed if promoting without it would risk data loss.
    */
-  private static boolean lacksReplica(MemberStates states, PromotionRequest request) {
+  private static boolean lacksReplica(MemberStates states, String target) {
     return (states.loss().isNone()
-            ? PromotionPlanner.findMembers(states, request.getNode())
+            ? PromotionPlanner.findMembers(states, target)
             : states.group().peers())
         .stream()
             .map(GroupSpec.Member::id)
@@ -198,10 +238,9 @@ public final class PromotionCoordinator {
    * other. If both do, the one with the higher id backs off. Safety depends only on the ballots,
    * not on this check.
    */
-  private MemberStates queryUnlessContended(PromotionRequest request) {
-    boolean isPlan = request.getDryRun();
+  private MemberStates queryUnlessContended(String target, boolean isPlan) {
     MemberStates states = rpc.queryStates(PromotionRpcClient.BUSY_TIMEOUT);
-    states = lacksReplica(states, request) ? rpc.queryStatesWithLongTimeout() : states;
+    states = lacksReplica(states, target) ? rpc.queryStatesWithLongTimeout() : states;
     Deadline deadline = Deadline.after(RIVAL_BACKOFF_TIMEOUT);
     long epoch = states.group().epoch();
     while (true) {
@@ -232,7 +271,7 @@ public final class PromotionCoordinator {
             .formatted(coordinator));
   }
 
-  private PromotionReply attempt(PromotionRequest request) {
+  private PromotionReply attempt(Promotion request) {
     MemberStates states = rpc.queryStates(PromotionRpcClient.BUSY_TIMEOUT);
     return new PromotionExecutor(rpc, request, null, System.nanoTime()).run(states);
   }

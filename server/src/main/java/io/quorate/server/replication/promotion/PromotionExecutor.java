@@ -5,7 +5,6 @@ import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.PromotionReply;
-import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.Ballot;
@@ -53,7 +52,7 @@ final class PromotionExecutor {
   private static final int MAX_ATTEMPTS = 4;
 
   private final PromotionRpcClient rpc;
-  private final PromotionRequest request;
+  private final Promotion request;
   private final PromotionPlanner planner;
 
   /**
@@ -109,7 +108,7 @@ final class PromotionExecutor {
    */
   PromotionExecutor(
       PromotionRpcClient rpc,
-      PromotionRequest request,
+      Promotion request,
       @Nullable ReplicationModeChange modeChange,
       long startNanos) {
     this.rpc = rpc;
@@ -120,17 +119,15 @@ final class PromotionExecutor {
 
   /** Plans the promotion from the members' states and, unless it is a dry run, executes it. */
   PromotionReply run(MemberStates first) {
-    Deadline deadline = Deadline.after(CATCH_UP_TIMEOUT);
+
     // Wait for at most half of the request's timeout, so that a rejection can still reach the
     // caller in time.
-    if (request.getTimeoutMs() > 0) {
-      deadline = deadline.orEarlier(Deadline.after(Duration.ofMillis(request.getTimeoutMs() / 2)));
-    }
+    Deadline deadline = Deadline.after(CATCH_UP_TIMEOUT).atMost(request.timeout().dividedBy(2));
     boolean elected = PromotionPlanner.isElected(request, first);
     String target = PromotionPlanner.chooseTarget(first, request, elected);
     MemberStates states = awaitCatchUp(first, target, elected, deadline);
     Plan plan = planner.plan(states, target, elected, Set.copyOf(first.byId().keySet()));
-    if (request.getDryRun()) {
+    if (request.dryRun()) {
       return PromotionReply.newBuilder()
           .setFrom(plan.formerLeader())
           .setTo(states.name(target))
@@ -199,7 +196,7 @@ final class PromotionExecutor {
   private MemberStates awaitCatchUp(
       MemberStates initial, String target, boolean elected, Deadline deadline) {
     MemberStates states = initial;
-    while (!request.getDryRun()
+    while (!request.dryRun()
         && !elected
         && PromotionPlanner.lagOf(states, target) > CAUGHT_UP_LAG
         && !deadline.isPast()) {
@@ -227,7 +224,7 @@ final class PromotionExecutor {
     // The data loss was estimated from the members that responded earlier. That estimate is valid
     // only if all of them have now frozen their logs.
     boolean allSealed = sealed.byId().keySet().containsAll(before.byId().keySet());
-    if (!loss.isNone() && !(request.getAcceptLoss() && allSealed)) {
+    if (!loss.isNone() && !(request.acceptLoss() && allSealed)) {
       LOG.info(
           "too few members stopped accepting log entries for the promotion to epoch {}; another"
               + " node may be running a promotion",

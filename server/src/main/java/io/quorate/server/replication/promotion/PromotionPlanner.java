@@ -1,8 +1,6 @@
 package io.quorate.server.replication.promotion;
 
 import io.quorate.proto.internal.v1.PromotionStepReply;
-import io.quorate.proto.v1.LeaderSelection;
-import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.config.EtcdSettings;
 import io.quorate.server.raft.GroupSpec;
@@ -19,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param modeChange the mode of the next epoch, or null to keep the current mode
  */
-record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChange modeChange) {
+record PromotionPlanner(Promotion request, @Nullable ReplicationModeChange modeChange) {
   /**
    * The maximum lag, in entries, at which a replica may be promoted. Writes are unavailable while
    * the target fetches the missing entries.
@@ -56,13 +54,13 @@ record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChang
   record Plan(String formerLeader, String requestedPrimary, Set<String> responders) {}
 
   /** Returns the id of the member to promote. */
-  static String chooseTarget(MemberStates states, PromotionRequest request, boolean elected) {
-    if (request.getRecovery() && !states.usesElections()) {
+  static String chooseTarget(MemberStates states, Promotion request, boolean elected) {
+    if (request.kind() == Promotion.Kind.RECOVER && !states.usesElections()) {
       throw RequestException.refused(
           "recovery applies only to clusters that elect their leader, but this cluster has a fixed primary, %s; use `quorate failover` instead"
               .formatted(states.name(states.leader())));
     }
-    String node = request.getNode();
+    String node = request.node();
     if (node.isEmpty()) {
       String leader = states.leader();
       // If leaders are elected before or after the promotion, prefer the current leader.
@@ -119,7 +117,7 @@ record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChang
     // member's log frozen. Only a completed promotion unfreezes that log.
     if (isComplete(states, target, elected) && !states.isAnySealed()) {
       throw elected
-          ? new ElectedLeaderException(request.getNode().isEmpty() ? "" : target)
+          ? new ElectedLeaderException(request.node().isEmpty() ? "" : target)
           : RequestException.refused(states.name(target) + " is already the primary");
     }
     if (states.isStuck(target)) {
@@ -129,11 +127,11 @@ record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChang
                   states.name(states.firstPrimary(target)), PromotionCoordinator.WITNESS_ADVICE));
     }
     Optional<String> rejection =
-        elected ? Optional.empty() : rejectionReason(states, target, request.getDryRun());
+        elected ? Optional.empty() : rejectionReason(states, target, request.dryRun());
     if (rejection.isPresent()) {
       throw RequestException.refused(rejection.get());
     }
-    if (!request.getDryRun() && !states.loss().isNone() && !request.getAcceptLoss()) {
+    if (!request.dryRun() && !states.loss().isNone() && !request.acceptLoss()) {
       throw RequestException.refused(
           describePlan(states, target, elected)
               + ". To accept the loss, repeat with --accept-loss (accept_loss)");
@@ -149,7 +147,7 @@ record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChang
 
   /** Returns the sentences about the resulting voters, which only a recovery prints. */
   String describeVoters(MemberStates before, Set<String> voters) {
-    return request.getRecovery() ? before.describeVoters(voters) : "";
+    return request.kind() == Promotion.Kind.RECOVER ? before.describeVoters(voters) : "";
   }
 
   /**
@@ -197,7 +195,7 @@ record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChang
     // Do not risk losing more data than the operator agreed to. The operator's consent was based
     // on the members that responded before the promotion began.
     if (!states.loss().isNone()
-        && !(request.getAcceptLoss() && states.byId().keySet().containsAll(plan.responders()))) {
+        && !(request.acceptLoss() && states.byId().keySet().containsAll(plan.responders()))) {
       throw RequestException.refused("too few members are reachable to continue without data loss");
     }
     return next;
@@ -240,11 +238,11 @@ record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChang
   }
 
   /** Returns whether the members will elect their leader after this promotion. */
-  static boolean isElected(PromotionRequest request, MemberStates states) {
-    return switch (request.getLeaderSelection()) {
-      case ELECTED -> true;
-      case APPOINTED -> false;
-      case SAME, UNRECOGNIZED -> states.usesElections();
+  static boolean isElected(Promotion request, MemberStates states) {
+    return switch (request.kind()) {
+      case ELECT, RECOVER -> true;
+      case APPOINT -> false;
+      case REPLACE -> states.usesElections();
     };
   }
 
@@ -260,9 +258,9 @@ record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChang
    * request did not name a member to promote.
    */
   private boolean isAcceptableLeader(MemberStates states, String formerLeader) {
-    return request.getNode().isEmpty()
+    return request.node().isEmpty()
         && !states.latestInSyncSet().elected()
-        && (request.getLeaderSelection() == LeaderSelection.APPOINTED
+        && (request.kind() == Promotion.Kind.APPOINT
             || !states.name(states.leader()).equals(formerLeader));
   }
 

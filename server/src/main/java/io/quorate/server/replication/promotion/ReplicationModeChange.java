@@ -3,10 +3,10 @@ package io.quorate.server.replication.promotion;
 import io.quorate.command.ReplicaSet;
 import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.proto.v1.PromotionReply;
-import io.quorate.proto.v1.PromotionRequest;
+import io.quorate.proto.v1.SetReplicationModeRequest;
 import io.quorate.server.api.RequestException;
 import java.util.List;
-import java.util.function.BiFunction;
+import java.util.function.Function;
 
 /**
  * A change of the replication mode. The change is implemented by promoting the current leader
@@ -23,13 +23,13 @@ record ReplicationModeChange(String mode, int syncQuorum) {
    * Validates the request against the members' states and changes the mode. Blocks until the change
    * is complete.
    *
-   * @param promotion a function that promotes the node named in a request, using the given mode
+   * @param promotion a function that promotes the current leader, using the given mode
    * @throws RequestException under the same conditions as {@link PromotionCoordinator#promote}
    */
   static PromotionReply run(
-      PromotionRequest request,
+      SetReplicationModeRequest request,
       MemberStates states,
-      BiFunction<PromotionRequest, ReplicationModeChange, PromotionReply> promotion) {
+      Function<ReplicationModeChange, PromotionReply> promotion) {
     String leader = states.leader();
     ReplicaSet before = states.latestInSyncSet();
     ReplicationModeChange change = parse(request, before);
@@ -45,14 +45,7 @@ record ReplicationModeChange(String mode, int syncQuorum) {
     }
     change.checkReplicas(states);
     checkLoss(states, request.getAcceptLoss());
-    PromotionReply reply =
-        promotion.apply(
-            PromotionRequest.newBuilder()
-                .setNode(leader)
-                .setAcceptLoss(request.getAcceptLoss())
-                .setTimeoutMs(request.getTimeoutMs())
-                .build(),
-            change);
+    PromotionReply reply = promotion.apply(change);
     return reply.toBuilder()
         .setMessage(
             "The replication mode is now %s, in epoch %d, and %s is the primary. The change took %d ms"
@@ -61,7 +54,7 @@ record ReplicationModeChange(String mode, int syncQuorum) {
         .build();
   }
 
-  private static ReplicationModeChange parse(PromotionRequest request, ReplicaSet before) {
+  private static ReplicationModeChange parse(SetReplicationModeRequest request, ReplicaSet before) {
     String mode = request.getMode();
     int quorum = request.getSyncQuorum();
     if (!MODES.contains(mode)) {

@@ -9,17 +9,17 @@ import io.quorate.command.TermIndex;
 import io.quorate.engine.StateView;
 import io.quorate.proto.internal.v1.Change;
 import io.quorate.proto.v1.ChangeHeader;
+import io.quorate.proto.v1.ReadRollbackReply;
+import io.quorate.proto.v1.ReadRollbackRequest;
+import io.quorate.proto.v1.RecordReplayWritesRequest;
 import io.quorate.proto.v1.Rollback;
+import io.quorate.proto.v1.RollbackList;
 import io.quorate.proto.v1.RollbackPart;
-import io.quorate.proto.v1.RollbackReply;
-import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.proto.v1.RolledBackRecord;
-import io.quorate.server.api.Caller;
+import io.quorate.proto.v1.UpdateRollbackReply;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.ratis.log.LogSegmentFile;
-import io.quorate.server.security.Authorizer;
-import io.quorate.server.security.CommandText;
 import io.quorate.store.DurableFiles;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
@@ -218,38 +218,50 @@ public final class RollbackStore {
         TextFormat.printer().printToString(rollback).getBytes(StandardCharsets.UTF_8));
   }
 
-  /**
-   * Lists the rollbacks, or reads or updates the one that the request names.
-   *
-   * @throws RequestException if no rollback has the requested name
-   */
-  public synchronized RollbackReply handle(RollbackRequest request) {
+  public synchronized RollbackList list() {
     try {
-      List<Rollback> all = all();
-      if (request.getName().isEmpty()) {
-        return RollbackReply.newBuilder().addAllRollbacks(all).build();
+      return RollbackList.newBuilder().addAllRollbacks(all()).build();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  public ReadRollbackReply read(ReadRollbackRequest request) {
+    String name = request.getName();
+    return onRollback(name, () -> page(name, request.getPart(), request.getFrom()));
+  }
+
+  public UpdateRollbackReply markReplayed(String name) {
+    return onRollback(
+        name,
+        () -> {
+          Rollback rollback = read(directory.resolve(name + DESCRIPTION));
+          writeDescription(rollback.toBuilder().setReplayed(true).build());
+          return UpdateRollbackReply.getDefaultInstance();
+        });
+  }
+
+  public UpdateRollbackReply recordReplayWrites(RecordReplayWritesRequest request) {
+    return onRollback(
+        request.getName(),
+        () -> {
+          append(
+              directory.resolve(request.getName() + REPLAY_WRITES), request.getReplayWritesList());
+          return UpdateRollbackReply.getDefaultInstance();
+        });
+  }
+
+  private interface FileAccess<T> {
+    T run() throws IOException;
+  }
+
+  /** Accesses the files of a rollback, or throws {@code NOT_FOUND} if none has the name. */
+  private synchronized <T> T onRollback(String name, FileAccess<T> access) {
+    try {
+      if (all().stream().noneMatch(rollback -> rollback.getName().equals(name))) {
+        throw RequestException.notFound("%s has no rollback %s".formatted(node, name));
       }
-      Rollback rollback =
-          all.stream()
-              .filter(candidate -> candidate.getName().equals(request.getName()))
-              .findFirst()
-              .orElseThrow(
-                  () ->
-                      RequestException.notFound(
-                          "%s has no rollback %s".formatted(node, request.getName())));
-      if (request.getReplayed()) {
-        writeDescription(
-            read(directory.resolve(rollback.getName() + DESCRIPTION)).toBuilder()
-                .setReplayed(true)
-                .build());
-        return RollbackReply.getDefaultInstance();
-      }
-      if (request.getReplayWritesCount() > 0) {
-        append(
-            directory.resolve(rollback.getName() + REPLAY_WRITES), request.getReplayWritesList());
-        return RollbackReply.getDefaultInstance();
-      }
-      return page(rollback, request.getPart(), request.getFrom());
+      return access.run();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -310,20 +322,20 @@ public final class RollbackStore {
     }
   }
 
-  private RollbackReply page(Rollback rollback, RollbackPart part, long from) throws IOException {
-    var reply = RollbackReply.newBuilder();
-    Path replays = directory.resolve(rollback.getName() + REPLAY_WRITES);
+  private ReadRollbackReply page(String name, RollbackPart part, long from) throws IOException {
+    var reply = ReadRollbackReply.newBuilder();
+    Path replays = directory.resolve(name + REPLAY_WRITES);
     long next =
         switch (part) {
           case ROLLED_BACK_RECORDS ->
               page(
-                  directory.resolve(rollback.getName() + RECORDS),
+                  directory.resolve(name + RECORDS),
                   from,
                   RolledBackRecord.parser(),
                   reply::addRecords);
           case ROLLED_BACK_CHANGES ->
               page(
-                  directory.resolve(rollback.getName() + CHANGES),
+                  directory.resolve(name + CHANGES),
                   from,
                   ChangeHeader.parser(),
                   reply::addChanges);
@@ -370,13 +382,5 @@ public final class RollbackStore {
       change.writeDelimitedTo(content);
     }
     DurableFiles.replace(file, content.toByteArray());
-  }
-
-  /** Handles a client's request. Only the list of rollbacks reveals no data. */
-  public RollbackReply handle(RollbackRequest request, Caller caller, Authorizer authorizer) {
-    if (!request.equals(RollbackRequest.getDefaultInstance())) {
-      authorizer.confirm(caller, CommandText.of("rollback", "show", request.getName()));
-    }
-    return handle(request);
   }
 }

@@ -6,7 +6,6 @@ import io.quorate.proto.internal.v1.NodeLoad;
 import io.quorate.proto.v1.ClientId;
 import io.quorate.proto.v1.ClientInfo;
 import io.quorate.proto.v1.ClientList;
-import io.quorate.proto.v1.ClientsRequest;
 import io.quorate.proto.v1.LoadFigures;
 import io.quorate.proto.v1.LoadRanking;
 import io.quorate.proto.v1.TopReport;
@@ -15,7 +14,6 @@ import io.quorate.proto.v1.WatchGroup;
 import io.quorate.proto.v1.WatchList;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.KvApi;
-import io.quorate.server.api.LoadApi;
 import io.quorate.server.api.RequestException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -35,6 +33,9 @@ import java.util.stream.Stream;
  * Keeps one node's load of the last minute, its slow requests and its open watches. Thread-safe.
  */
 public final class LoadTracker {
+  /** The maximum length of each list in a report. */
+  public static final int MAX_LIMIT = 1000;
+
   private static final long INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
   private static final int INTERVALS = 6;
 
@@ -110,16 +111,16 @@ public final class LoadTracker {
     var load = NodeLoad.newBuilder().setNode(node);
     switch (query.getKindCase()) {
       case TOP -> load.setTop(top(query.getTop(), window, windowNanos));
-      case CLIENTS -> load.setClients(clients(selector(query, query.getClients()), window));
-      case WATCHES -> load.setWatches(watches(selector(query, query.getWatches())));
+      case CLIENTS ->
+          load.setClients(clients(selector(query, query.getClients().getClient()), window));
+      case WATCHES -> load.setWatches(watches(selector(query, query.getWatches().getClient())));
       case KIND_NOT_SET ->
           throw RequestException.invalid("this version does not support the report");
     }
     return load.build();
   }
 
-  private static Predicate<ClientId> selector(LoadQuery query, ClientsRequest request) {
-    String wanted = request.getClient();
+  private static Predicate<ClientId> selector(LoadQuery query, String wanted) {
     return client ->
         (!query.hasUser() || query.getUser().equals(client.getUser()))
             && (wanted.isEmpty()
@@ -176,7 +177,7 @@ public final class LoadTracker {
         .forEach(entry -> entryOf.apply(entry.getClient()).setLoad(entry.getLoad()));
     var list = ClientList.newBuilder().setEstimated(load.getEstimated());
     clients.values().stream().filter(it -> selected.test(it.getClient())).forEach(list::addClients);
-    return LoadReports.clients(List.of(list.build()), LoadApi.MAX_LIMIT).build();
+    return LoadReports.clients(List.of(list.build()), MAX_LIMIT).build();
   }
 
   private WatchList watches(Predicate<ClientId> selected) {
@@ -187,6 +188,6 @@ public final class LoadTracker {
         list.addTargets(one).addClients(one.toBuilder().clearTarget());
       }
     }
-    return LoadReports.watches(List.of(list.build()), LoadApi.MAX_LIMIT).build();
+    return LoadReports.watches(List.of(list.build()), MAX_LIMIT).build();
   }
 }

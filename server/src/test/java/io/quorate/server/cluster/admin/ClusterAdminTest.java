@@ -1,29 +1,40 @@
 package io.quorate.server.cluster.admin;
 
+import static io.quorate.server.admin.AdminCallTable.ADD_NODE;
+import static io.quorate.server.admin.AdminCallTable.DEMOTE_NODE;
+import static io.quorate.server.admin.AdminCallTable.DRAIN_NODE;
+import static io.quorate.server.admin.AdminCallTable.ISOLATE_LEADER;
+import static io.quorate.server.admin.AdminCallTable.PROMOTE_NODE;
+import static io.quorate.server.admin.AdminCallTable.REMOVE_NODE;
+import static io.quorate.server.admin.AdminCallTable.START_SCRUB;
+import static io.quorate.server.admin.AdminCallTable.STEP_DOWN;
+import static io.quorate.server.admin.AdminCallTable.TRANSFER_LEADERSHIP;
+import static io.quorate.server.admin.AdminCallTable.UNDRAIN_NODE;
 import static io.quorate.server.cluster.FakeReplicator.peer;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import com.google.protobuf.Message;
+import com.google.protobuf.TextFormat;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.quorate.proto.internal.v1.Identity;
 import io.quorate.proto.internal.v1.LeadershipIntent;
-import io.quorate.proto.internal.v1.NodeActivity;
-import io.quorate.proto.v1.AddNodeRequest;
 import io.quorate.proto.v1.ErrorCode;
-import io.quorate.proto.v1.IsolateLeaderReply;
-import io.quorate.proto.v1.IsolateLeaderRequest;
 import io.quorate.proto.v1.LeaderChange;
-import io.quorate.proto.v1.MembershipReply;
-import io.quorate.proto.v1.NodeRequest;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.Outcome;
-import io.quorate.proto.v1.RollbackReply;
-import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.proto.v1.ScrubReport;
-import io.quorate.proto.v1.ScrubRequest;
-import io.quorate.proto.v1.StepDownRequest;
-import io.quorate.proto.v1.Topology;
-import io.quorate.proto.v1.TransferRequest;
+import io.quorate.server.admin.AdminCall;
+import io.quorate.server.admin.AdminForwarder;
+import io.quorate.server.admin.FakeMember;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestContext;
@@ -33,9 +44,6 @@ import io.quorate.server.cluster.FakeRegistry;
 import io.quorate.server.cluster.FakeReplicator;
 import io.quorate.server.cluster.LogEntryVersions;
 import io.quorate.server.cluster.election.DrainState;
-import io.quorate.server.cluster.election.ElectionRecorder;
-import io.quorate.server.cluster.election.FakeElectionSignals;
-import io.quorate.server.cluster.election.LeaderFailureReport;
 import io.quorate.server.cluster.election.LeaderIsolation;
 import io.quorate.server.cluster.election.LeadershipTransfer;
 import io.quorate.server.cluster.election.LeadershipTransferTargets;
@@ -46,21 +54,18 @@ import io.quorate.server.cluster.membership.MembershipChanger;
 import io.quorate.server.cluster.membership.MembershipReconciler;
 import io.quorate.server.cluster.membership.PeerHealth;
 import io.quorate.server.cluster.status.StatusService;
-import io.quorate.server.peer.FakePeerTransport;
-import io.quorate.server.peer.PeerAdminClient;
 import io.quorate.server.peer.PeerStatusClient;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Role;
-import io.quorate.server.request.load.LoadTracker;
-import io.quorate.server.security.Authorizer;
+import java.io.InputStream;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Tests administration requests received by node a in the cluster {a, b, c}. */
@@ -71,6 +76,18 @@ class ClusterAdminTest {
   private final List<LeadershipIntent> intents = new ArrayList<>();
   private Runnable beforeTransfer = () -> {};
   private final ClusterAdmin admin = createAdmin();
+  private final FakeMember member =
+      new FakeMember() {
+        @Override
+        public ClusterAdmin cluster() {
+          return admin;
+        }
+
+        @Override
+        public AdminForwarder forwarder() {
+          return new AdminForwarder(raft, Remote::new);
+        }
+      };
 
   private ClusterAdmin createAdmin() {
     FakeNetwork network = new FakeNetwork();
@@ -101,21 +118,6 @@ class ClusterAdminTest {
     return new ClusterAdmin(
         raft,
         new StatusService("c", raft, NodeStatus::getDefaultInstance, probe, Map::of),
-        new ActivityService(raft, new FakePeerTransport(), _ -> NodeActivity.getDefaultInstance()),
-        new LoadService(
-            new LoadTracker("a", Duration.ofSeconds(1), System::nanoTime),
-            (_, _) -> CompletableFuture.completedFuture(MemberResponses.NONE),
-            Topology::getDefaultInstance,
-            Authorizer.DISABLED),
-        new ElectionRecorder(
-            raft,
-            registry,
-            registry,
-            new FakeElectionSignals(),
-            new StepDownAnnouncements(),
-            (former, term) -> LeaderFailureReport.NONE,
-            InstantSource.system(),
-            Runnable::run),
         leadershipTransfer,
         new LeaderIsolation(
             raft,
@@ -128,109 +130,66 @@ class ClusterAdminTest {
             Runnable::run),
         new DrainState(raft, leadershipTransfer),
         new MembershipAdmin(raft, reconfiguration, registration, reconciler, health, registry),
-        new Remote(),
-        (request, ids) -> ScrubReport.newBuilder().setResult(new TreeSet<>(ids).toString()).build(),
-        Authorizer.DISABLED);
+        ids -> ScrubReport.newBuilder().setResult(new TreeSet<>(ids).toString()).build(),
+        ScrubReport::getDefaultInstance);
   }
 
-  private final class Remote implements PeerAdminClient {
-    private <T> CompletableFuture<T> sent(String action, String address, boolean marked, T reply) {
-      assertTrue(marked, "a forwarded call is marked");
-      forwarded.add(action + " to " + address);
-      return CompletableFuture.completedFuture(reply);
-    }
+  /** A member that records the requests it receives, and sends empty replies. */
+  private final class Remote extends Channel {
+    private final String address;
 
-    private CompletableFuture<MembershipReply> sent(
-        String action, String address, NodeRequest request) {
-      return sent(
-          action + " " + request.getNode(),
-          address,
-          request.getForwarded(),
-          MembershipReply.newBuilder().setNode(request.getNode()).build());
+    Remote(String address) {
+      this.address = address;
     }
 
     @Override
-    public CompletableFuture<LeaderChange> transferLeadership(
-        String address, TransferRequest request, Deadline deadline) {
-      return sent(
-          "transfer " + request.getTarget(),
-          address,
-          request.getForwarded(),
-          LeaderChange.getDefaultInstance());
+    public String authority() {
+      return address;
     }
 
     @Override
-    public CompletableFuture<LeaderChange> stepDown(
-        String address, StepDownRequest request, Deadline deadline) {
-      return sent("stepDown", address, request.getForwarded(), LeaderChange.getDefaultInstance());
-    }
+    public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
+      return new ClientCall<>() {
+        @Override
+        public void start(ClientCall.Listener<A> listener, Metadata headers) {
+          assertTrue(headers.keys().contains("quorate-caller-bin"), "a forwarded call is marked");
+          listener.onMessage(method.parseResponse(InputStream.nullInputStream()));
+          listener.onClose(Status.OK, new Metadata());
+        }
 
-    @Override
-    public CompletableFuture<IsolateLeaderReply> isolateLeader(
-        String address, IsolateLeaderRequest request, Deadline deadline) {
-      return sent(
-          "isolate", address, request.getForwarded(), IsolateLeaderReply.getDefaultInstance());
-    }
+        @Override
+        public void sendMessage(Q request) {
+          String fields = ((Message) request).getAllFields().values().toString();
+          forwarded.add(method.getBareMethodName() + fields + " to " + address);
+        }
 
-    @Override
-    public CompletableFuture<MembershipReply> addNode(
-        String address, AddNodeRequest request, Deadline deadline) {
-      return sent(
-          "add " + request.getAddress(),
-          address,
-          request.getForwarded(),
-          MembershipReply.getDefaultInstance());
-    }
+        @Override
+        public void request(int count) {}
 
-    @Override
-    public CompletableFuture<MembershipReply> removeNode(
-        String address, NodeRequest request, Deadline deadline) {
-      return sent("remove", address, request);
-    }
+        @Override
+        public void cancel(@Nullable String message, @Nullable Throwable cause) {}
 
-    @Override
-    public CompletableFuture<MembershipReply> promoteNode(
-        String address, NodeRequest request, Deadline deadline) {
-      return sent("promote", address, request);
-    }
-
-    @Override
-    public CompletableFuture<MembershipReply> demoteNode(
-        String address, NodeRequest request, Deadline deadline) {
-      return sent("demote", address, request);
-    }
-
-    @Override
-    public CompletableFuture<MembershipReply> drainNode(
-        String address, NodeRequest request, Deadline deadline) {
-      return sent("drain", address, request);
-    }
-
-    @Override
-    public CompletableFuture<ScrubReport> scrub(
-        String address, ScrubRequest request, Deadline deadline) {
-      return sent("scrub", address, request.getForwarded(), ScrubReport.getDefaultInstance());
-    }
-
-    @Override
-    public CompletableFuture<NodeStatus> localStatus(String address, Deadline deadline) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public CompletableFuture<RollbackReply> rollbacks(
-        String address, RollbackRequest request, Deadline deadline) {
-      throw new UnsupportedOperationException();
+        @Override
+        public void halfClose() {}
+      };
     }
   }
 
-  private static NodeRequest node(String name) {
-    return NodeRequest.newBuilder().setNode(name).build();
+  @CanIgnoreReturnValue
+  private <Q extends Message, A extends Message> A run(
+      AdminCall<Q, A> call, String request, RequestContext context) {
+    var marshaller =
+        (MethodDescriptor.ReflectableMarshaller<Q>) call.method().getRequestMarshaller();
+    return call.run(
+        member,
+        assertDoesNotThrow(() -> TextFormat.parse(request, marshaller.getMessageClass())),
+        context);
   }
 
   private static final RequestContext CALL =
       new RequestContext(
-          Deadline.after(Duration.ofMinutes(1)), new Caller(Caller.Origin.CLIENT, "alice"));
+          Deadline.after(Duration.ofMinutes(1)),
+          new Caller(Caller.Origin.CLIENT, "10.0.0.1:5000").withUserAgent("alice"));
   private static final RequestContext FORWARDED =
       new RequestContext(
           Deadline.after(Duration.ofMinutes(1)), new Caller(Caller.Origin.NODE, "alice"));
@@ -242,22 +201,22 @@ class ClusterAdminTest {
   @Test
   void aFollowerForwardsToTheLeaderOnce() {
     raft.follow("b", 5);
-    admin.transferLeadership(TransferRequest.newBuilder().setTarget("c").build(), CALL).join();
-    admin.stepDown(StepDownRequest.getDefaultInstance(), CALL).join();
-    admin.isolateLeader(IsolateLeaderRequest.getDefaultInstance(), CALL).join();
-    admin.addNode(AddNodeRequest.newBuilder().setAddress("d:0").build(), CALL).join();
-    admin.removeNode(node("c"), CALL).join();
-    admin.promoteNode(node("c"), CALL).join();
-    admin.demoteNode(node("c"), CALL).join();
+    run(TRANSFER_LEADERSHIP, "target: 'c'", CALL);
+    run(STEP_DOWN, "", CALL);
+    run(ISOLATE_LEADER, "", CALL);
+    run(ADD_NODE, "address: 'd:0'", CALL);
+    run(REMOVE_NODE, "node: 'c'", CALL);
+    run(PROMOTE_NODE, "node: 'c'", CALL);
+    run(DEMOTE_NODE, "node: 'c'", CALL);
     assertEquals(
         List.of(
-            "transfer c to b:0",
-            "stepDown to b:0",
-            "isolate to b:0",
-            "add d:0 to b:0",
-            "remove c to b:0",
-            "promote c to b:0",
-            "demote c to b:0"),
+            "TransferLeadership[c] to b:0",
+            "StepDown[] to b:0",
+            "IsolateLeader[] to b:0",
+            "AddNode[d:0] to b:0",
+            "RemoveNode[c] to b:0",
+            "PromoteNode[c] to b:0",
+            "DemoteNode[c] to b:0"),
         forwarded);
   }
 
@@ -265,12 +224,8 @@ class ClusterAdminTest {
   void doesNotForwardARequestTwice() {
     raft.follow("b", 5);
     assertEquals(
-        ErrorCode.NOT_LEADER,
-        code(
-            () ->
-                admin.transferLeadership(
-                    TransferRequest.newBuilder().setTarget("c").build(), FORWARDED)));
-    assertEquals(ErrorCode.NOT_LEADER, code(() -> admin.removeNode(node("c"), FORWARDED)));
+        ErrorCode.NOT_LEADER, code(() -> run(TRANSFER_LEADERSHIP, "target: 'c'", FORWARDED)));
+    assertEquals(ErrorCode.NOT_LEADER, code(() -> run(REMOVE_NODE, "node: 'c'", FORWARDED)));
     assertEquals(List.of(), forwarded);
   }
 
@@ -278,31 +233,21 @@ class ClusterAdminTest {
   void failsWithinTheDeadlineWithoutALeader() {
     assertEquals(
         ErrorCode.UNAVAILABLE,
-        code(
-            () ->
-                admin.stepDown(
-                    StepDownRequest.getDefaultInstance(),
-                    RequestContext.internal(Duration.ofMillis(100)))));
+        code(() -> run(STEP_DOWN, "", RequestContext.internal(Duration.ofMillis(100)))));
   }
 
   @Test
   void waitsForANewLeaderToBecomeReady() {
     raft.become(new Leadership(Role.LEADER, 5, "a", false));
     Thread ready = Thread.startVirtualThread(() -> raft.lead(5));
-    assertEquals(
-        "b",
-        admin
-            .transferLeadership(TransferRequest.newBuilder().setTarget("b").build(), CALL)
-            .join()
-            .getLeader());
+    assertEquals("b", run(TRANSFER_LEADERSHIP, "target: 'b'", CALL).getLeader());
     assertTrue(ready.getName().isEmpty());
   }
 
   @Test
   void transferToTheCurrentLeaderIsANoOp() {
     raft.lead(5);
-    LeaderChange change =
-        admin.transferLeadership(TransferRequest.newBuilder().setTarget("a").build(), CALL).join();
+    LeaderChange change = run(TRANSFER_LEADERSHIP, "target: 'a'", CALL);
     assertEquals("a", change.getLeader());
     assertEquals("a", change.getPrevious());
     assertEquals(List.of(), raft.transfers);
@@ -311,11 +256,13 @@ class ClusterAdminTest {
   @Test
   void leaderTransfersLeadershipAndForwardsItsOwnRemoval() {
     raft.lead(5);
-    admin.removeNode(node("a"), CALL).join();
+    run(REMOVE_NODE, "node: 'a'", CALL);
     assertEquals(1, raft.transfers.size());
     assertEquals(
-        "alice", intents.getFirst().getRequestedBy(), "the announcement names the requester");
-    assertEquals(List.of("remove a to " + raft.transfers.getFirst() + ":0"), forwarded);
+        "alice at 10.0.0.1",
+        intents.getFirst().getRequestedBy(),
+        "the announcement names the requester");
+    assertEquals(List.of("RemoveNode[a] to " + raft.transfers.getFirst() + ":0"), forwarded);
     assertEquals(List.of(), raft.changes);
   }
 
@@ -327,14 +274,14 @@ class ClusterAdminTest {
       raft.failedTransfers.put(target, new FakeReplicator.FailedTransfer("", timeout));
     }
     beforeTransfer = () -> raft.transfers.forEach(earlier -> raft.follow(earlier, 6));
-    admin.removeNode(node("a"), CALL).join();
-    assertEquals(List.of("remove a to " + raft.transfers.getFirst() + ":0"), forwarded);
+    run(REMOVE_NODE, "node: 'a'", CALL);
+    assertEquals(List.of("RemoveNode[a] to " + raft.transfers.getFirst() + ":0"), forwarded);
   }
 
   @Test
   void leaderRemovesAFollowerDirectly() {
     raft.lead(5);
-    assertEquals(List.of("a", "b"), admin.removeNode(node("c"), CALL).join().getVotersList());
+    assertEquals(List.of("a", "b"), run(REMOVE_NODE, "node: 'c'", CALL).getVotersList());
     assertEquals(Set.of("a", "b"), raft.membership().voters());
     assertEquals(List.of(), forwarded);
   }
@@ -342,14 +289,12 @@ class ClusterAdminTest {
   @Test
   void forwardsADrainToTheTargetNode() {
     raft.lead(5);
-    admin.drainNode(node("c"), CALL).join();
-    assertEquals(List.of("drain c to c:0"), forwarded);
-    assertTrue(admin.drainNode(node("a"), CALL).join().getMessage().contains("is not the leader"));
+    run(DRAIN_NODE, "node: 'c'", CALL);
+    assertEquals(List.of("DrainNode[c] to c:0"), forwarded);
+    assertTrue(run(DRAIN_NODE, "node: 'a'", CALL).getMessage().contains("is not the leader"));
     assertEquals(1, raft.transfers.size());
     assertTrue(
-        admin
-            .drainNode(node("a").toBuilder().setUndo(true).build(), CALL)
-            .join()
+        run(UNDRAIN_NODE, "node: 'a'", CALL)
             .getMessage()
             .contains("eligible for leadership again"));
   }
@@ -357,8 +302,8 @@ class ClusterAdminTest {
   @Test
   void scrubsAllMembersOrOneMemberAndTheLeader() {
     raft.follow("b", 5);
-    admin.scrub(ScrubRequest.getDefaultInstance(), CALL).join();
-    assertEquals(List.of("scrub to b:0"), forwarded);
+    run(START_SCRUB, "", CALL);
+    assertEquals(List.of("StartScrub[] to b:0"), forwarded);
     raft.lead(6);
     assertEquals("[a, b, c]", scrubbed(""));
     assertEquals("[a, b, c]", scrubbed("a"));
@@ -366,20 +311,16 @@ class ClusterAdminTest {
   }
 
   private String scrubbed(String node) {
-    return admin.scrub(ScrubRequest.newBuilder().setNode(node).build(), CALL).join().getResult();
+    return run(START_SCRUB, "node: '" + node + "'", CALL).getResult();
   }
 
   @Test
   void rejectsUnknownNodesAndRoles() {
     raft.lead(5);
-    assertEquals(ErrorCode.NOT_FOUND, code(() -> admin.removeNode(node("x"), CALL)));
-    assertEquals(ErrorCode.NOT_FOUND, code(() -> admin.drainNode(node("x"), CALL)));
+    assertEquals(ErrorCode.NOT_FOUND, code(() -> run(REMOVE_NODE, "node: 'x'", CALL)));
+    assertEquals(ErrorCode.NOT_FOUND, code(() -> run(DRAIN_NODE, "node: 'x'", CALL)));
     assertEquals(
         ErrorCode.INVALID_ARGUMENT,
-        code(
-            () ->
-                admin.addNode(
-                    AddNodeRequest.newBuilder().setAddress("d:0").setRole("leader").build(),
-                    CALL)));
+        code(() -> run(ADD_NODE, "address: 'd:0' role: 'leader'", CALL)));
   }
 }

@@ -6,7 +6,6 @@ import io.quorate.command.TermIndex;
 import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.proto.internal.v1.PromotionStepRequest;
 import io.quorate.proto.v1.PromotionReply;
-import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
@@ -176,7 +175,7 @@ final class FakeMembers implements AutoCloseable {
 
     PromotionReply promote(String node, boolean acceptLoss) {
       return coordinator.promote(
-          PromotionRequest.newBuilder().setNode(node).setAcceptLoss(acceptLoss).build());
+          new Promotion(Promotion.Kind.REPLACE, node, acceptLoss, false, Duration.ofMinutes(1)));
     }
 
     private boolean acceptsWrites() {

@@ -10,10 +10,9 @@ import io.quorate.command.TermIndex;
 import io.quorate.proto.internal.v1.PromotionStepRequest;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
-import io.quorate.proto.v1.LeaderSelection;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.PromotionReply;
-import io.quorate.proto.v1.PromotionRequest;
+import io.quorate.proto.v1.SetReplicationModeRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.Ballot;
 import io.quorate.server.raft.EffectiveReplicationMode;
@@ -40,8 +39,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Timeout(60)
 class PromotionCoordinatorTest {
-  private static final PromotionRequest RECOVERY =
-      request(LeaderSelection.ELECTED).setRecovery(true).build();
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+  private static final Promotion RECOVERY = request(Promotion.Kind.RECOVER);
 
   @TempDir private Path directory;
 
@@ -112,7 +111,9 @@ class PromotionCoordinatorTest {
       assertEquals(
           "The cluster continues from the log of n%d. No acknowledged writes will be lost%s"
               .formatted(newest, expected),
-          coordinator.promote(RECOVERY.toBuilder().setDryRun(true).build()).getMessage());
+          coordinator
+              .promote(new Promotion(Promotion.Kind.RECOVER, "", false, true, TIMEOUT))
+              .getMessage());
       assertContains(expected, coordinator.promote(RECOVERY).getMessage());
       assertEquals(voters, voterNames(members.get(newest)));
     }
@@ -132,7 +133,9 @@ class PromotionCoordinatorTest {
       assertContains("n2, n4 will continue without n1, n3", plan);
       assertContains(
           expected,
-          coordinator.promote(RECOVERY.toBuilder().setAcceptLoss(true).build()).getMessage());
+          coordinator
+              .promote(new Promotion(Promotion.Kind.RECOVER, "", true, false, TIMEOUT))
+              .getMessage());
       assertEquals("n2", voterNames(members.get(2)));
     }
   }
@@ -167,7 +170,7 @@ class PromotionCoordinatorTest {
       members
           .get(2)
           .coordinator
-          .promote(request(LeaderSelection.ELECTED).setRecovery(recovery).build());
+          .promote(request(recovery ? Promotion.Kind.RECOVER : Promotion.Kind.ELECT));
       assertElected("consensus", members);
     }
   }
@@ -177,11 +180,14 @@ class PromotionCoordinatorTest {
   void anInterruptedRecoveryPreventsSwitchoversAndModeChanges(String mode) {
     try (var members = replacingVoter()) {
       interruptRecovery(members);
-      var request = request(LeaderSelection.SAME).setMode(mode).build();
+      var coordinator = members.get(2).coordinator;
+      var change = SetReplicationModeRequest.newBuilder().setMode(mode).build();
       assertFails(
           ErrorCode.REFUSED,
           "quorate recover quorum",
-          () -> members.get(2).coordinator.promote(request));
+          mode.isEmpty()
+              ? () -> coordinator.promote(request(Promotion.Kind.REPLACE))
+              : () -> coordinator.setMode(change, TIMEOUT));
       assertEquals(2, members.get(2).group.epoch());
     }
   }
@@ -192,16 +198,16 @@ class PromotionCoordinatorTest {
       interruptRecovery(members);
       List<String> primary = members.serving();
       var coordinator = members.get(2).coordinator;
-      coordinator.promote(request(LeaderSelection.APPOINTED).build());
+      coordinator.promote(request(Promotion.Kind.APPOINT));
       assertEquals(primary, members.serving());
       assertFails(ErrorCode.REFUSED, "has a fixed primary", () -> coordinator.promote(RECOVERY));
-      coordinator.promote(request(LeaderSelection.ELECTED).build());
+      coordinator.promote(request(Promotion.Kind.ELECT));
       assertElected("semi-sync", members);
     }
   }
 
-  private static PromotionRequest.Builder request(LeaderSelection selection) {
-    return PromotionRequest.newBuilder().setLeaderSelection(selection);
+  private static Promotion request(Promotion.Kind kind) {
+    return new Promotion(kind, "", false, false, TIMEOUT);
   }
 
   private FakeMembers replacingVoter() {
@@ -280,7 +286,7 @@ class PromotionCoordinatorTest {
     return members
         .get(1)
         .coordinator
-        .promote(PromotionRequest.newBuilder().setMode("sync").build());
+        .setMode(SetReplicationModeRequest.newBuilder().setMode("sync").build(), TIMEOUT);
   }
 
   private static void assertAbandonedAsUnresponsive(FakeMembers members) {
@@ -466,7 +472,7 @@ class PromotionCoordinatorTest {
   @Test
   void plansAndResultsSayWhetherDataMayBeLost() {
     try (var members = new FakeMembers(directory, 3, "async")) {
-      var plan = PromotionRequest.newBuilder().setDryRun(true).build();
+      var plan = new Promotion(Promotion.Kind.REPLACE, "", false, true, TIMEOUT);
       assertFalse(members.get(2).coordinator.promote(plan).getDataLossPossible());
       assertFalse(members.get(2).promote("n2", true).getDataLossPossible());
 

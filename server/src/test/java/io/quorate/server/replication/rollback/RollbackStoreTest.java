@@ -3,7 +3,6 @@ package io.quorate.server.replication.rollback;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.proto.v1.Rollback;
-import io.quorate.proto.v1.RollbackRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +22,7 @@ class RollbackStoreTest {
     Files.writeString(
         directory.resolve("epoch-4-d.txt"),
         "name: \"epoch-4-d\" format: " + (RollbackStore.FORMAT + 1));
-    var listed = new RollbackStore(directory, "n1").handle(RollbackRequest.getDefaultInstance());
+    var listed = new RollbackStore(directory, "n1").list();
     assertEquals(
         List.of("epoch-3-c"), listed.getRollbacksList().stream().map(Rollback::getName).toList());
   }

@@ -1,7 +1,5 @@
 package io.quorate.server.http;
 
-import io.quorate.server.api.AuthApi;
-import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.LockApi;
 import io.quorate.server.api.RequestException;
@@ -9,15 +7,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the key-value API and the cluster administration API for the HTTP routes. While the node's
- * Raft group is not running, the accessors throw UNAVAILABLE. Thread-safe.
+ * Holds the key-value API and the lock API for the HTTP routes. While the node's Raft group is not
+ * running, the accessors throw UNAVAILABLE. Thread-safe.
  */
-final class KvAndClusterApiHolder {
+final class ClientApiHolder {
   private final Supplier<String> unavailableReason;
-  private volatile @Nullable Apis apis;
+  private volatile @Nullable KvApi keys;
   private volatile @Nullable LockApi locks;
-
-  private record Apis(KvApi keys, ClusterApi cluster, AuthApi auth) {}
 
   /**
    * Creates a holder whose APIs are not available yet.
@@ -25,16 +21,16 @@ final class KvAndClusterApiHolder {
    * @param unavailableReason supplies the error message for requests that arrive while the node's
    *     Raft group is not running
    */
-  KvAndClusterApiHolder(Supplier<String> unavailableReason) {
+  ClientApiHolder(Supplier<String> unavailableReason) {
     this.unavailableReason = unavailableReason;
   }
 
-  void set(KvApi keys, ClusterApi cluster, AuthApi auth) {
-    apis = new Apis(keys, cluster, auth);
+  void set(KvApi keys) {
+    this.keys = keys;
   }
 
   void clear() {
-    apis = null;
+    keys = null;
     locks = null;
   }
 
@@ -47,19 +43,11 @@ final class KvAndClusterApiHolder {
   }
 
   KvApi keys() {
-    return requireApis().keys;
+    return requireAvailable(keys);
   }
 
-  ClusterApi cluster() {
-    return requireApis().cluster;
-  }
-
-  AuthApi auth() {
-    return requireApis().auth;
-  }
-
-  private Apis requireApis() {
-    return requireAvailable(apis);
+  void requireServing() {
+    var _ = requireAvailable(keys);
   }
 
   private <T> T requireAvailable(@Nullable T current) {
