@@ -264,11 +264,11 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
 
   @Override
   public void transferLeadership(TransferRequest request, StreamObserver<LeaderChange> reply) {
-    if (!request.getTarget().matches("n[123]")) {
-      reject(reply, ErrorCode.NOT_FOUND, "there is no voter " + request.getTarget());
+    if (!request.getNode().matches("n[123]")) {
+      reject(reply, ErrorCode.NOT_FOUND, "there is no voter " + request.getNode());
       return;
     }
-    respond(reply, change(request.getTarget()));
+    respond(reply, change(request.getNode()));
   }
 
   @Override

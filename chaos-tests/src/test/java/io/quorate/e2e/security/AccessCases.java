@@ -213,7 +213,7 @@ final class AccessCases {
     add(ClusterGrpc.getOkToStopMethod(), "node: 'n1'", OK, READ_CLUSTER);
     admin(AuthGrpc.getGetPolicyMethod(), "", OK);
     admin(AuthGrpc.getChangePolicyMethod(), "change { create_user { name: '$NEW' } }", OK);
-    admin(ClusterGrpc.getTransferLeadershipMethod(), "target: 'n9'", REJECTED);
+    admin(ClusterGrpc.getTransferLeadershipMethod(), "node: 'n9'", REJECTED);
     admin(ClusterGrpc.getAddNodeMethod(), "role: 'none'", REJECTED);
     admin(ClusterGrpc.getRemoveNodeMethod(), "node: 'n9'", REJECTED);
     admin(ClusterGrpc.getPromoteNodeMethod(), "node: 'n9'", REJECTED);

@@ -638,7 +638,7 @@ class AccessControlIT {
     assertEquals(
         "OK",
         erin.open(ClusterGrpc.getTransferLeadershipMethod(), claim)
-            .send("target: '" + entry.name() + "'")
+            .send("node: '" + entry.name() + "'")
             .finish()
             .code());
     awaitLeader();
@@ -650,7 +650,7 @@ class AccessControlIT {
         awaitAudit(
             entry, "event=admin", action, "user=erin", "token_id=" + token.id(), "result=OK");
     JsonNode forwarded = awaitAudit(leader, action, "user=erin", "forwarded_by=" + entry.name());
-    assertEquals(entry.name(), called.at("/parameters/target").asText());
+    assertEquals(entry.name(), called.at("/parameters/node").asText());
     assertFalse(called.has("forwarded_by"), "a client cannot claim to be a peer");
     assertEquals(called.get("address"), forwarded.get("address"));
     awaitAudit(

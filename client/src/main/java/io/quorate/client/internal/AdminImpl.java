@@ -91,7 +91,7 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout) implements Admin {
 
   @Override
   public LeaderChange transferLeadership(String node, Duration transferTimeout) {
-    var request = TransferRequest.newBuilder().setTarget(node).build();
+    var request = TransferRequest.newBuilder().setNode(node).build();
     return toLeaderChange(
         unary.send(ClusterGrpc.getTransferLeadershipMethod(), request, transferTimeout));
   }

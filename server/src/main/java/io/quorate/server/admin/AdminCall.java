@@ -9,6 +9,7 @@ import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.security.CommandText;
 import io.quorate.server.security.Rule;
+import java.io.InputStream;
 import java.time.Duration;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -53,6 +54,10 @@ public record AdminCall<Q extends Message, A extends Message>(
               .formatted(method.getBareMethodName()));
     }
     return handler.handle(node, request, context);
+  }
+
+  public Q emptyRequest() {
+    return method.parseRequest(InputStream.nullInputStream());
   }
 
   public Class<A> replyType() {

@@ -117,7 +117,7 @@ public final class AdminCallTable {
 
   public static final AdminCall<TransferRequest, LeaderChange> TRANSFER_LEADERSHIP =
       change(ClusterGrpc.getTransferLeadershipMethod())
-          .command(request -> CommandText.of("leader", "step-down", "--to", request.getTarget()))
+          .command(request -> CommandText.of("leader", "step-down", "--to", request.getNode()))
           .onLeader((member, request, context) -> member.cluster().transfer(request, context));
 
   public static final AdminCall<StepDownRequest, LeaderChange> STEP_DOWN =

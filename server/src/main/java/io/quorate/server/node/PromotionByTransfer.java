@@ -36,7 +36,7 @@ final class PromotionByTransfer {
           target.isEmpty()
               ? AdminCallTable.STEP_DOWN.run(node, StepDownRequest.getDefaultInstance(), call)
               : AdminCallTable.TRANSFER_LEADERSHIP.run(
-                  node, TransferRequest.newBuilder().setTarget(target).build(), call);
+                  node, TransferRequest.newBuilder().setNode(target).build(), call);
       reply.setFrom(change.getPrevious()).setTo(change.getLeader());
       reply.setDone(true).setUnavailableMs(change.getDurationMs());
       reply.setMessage(

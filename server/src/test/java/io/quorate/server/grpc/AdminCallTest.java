@@ -209,8 +209,7 @@ class AdminCallTest {
     List<AdminCall<?, ?>> entries = AdminCallTable.all();
     assertEquals(Set.copyOf(methods), entries.stream().map(AdminCall::method).collect(toSet()));
     assertEquals(methods.size(), entries.size());
-    assertEquals(
-        methods.size(), entries.stream().map(AdminCallTest::emptyRequest).distinct().count());
+    assertEquals(methods.size(), entries.stream().map(AdminCall::emptyRequest).distinct().count());
   }
 
   /** The internal services check the certificate of a node instead. */
@@ -281,7 +280,8 @@ class AdminCallTest {
   private <Q extends Message, A extends Message> boolean reachesItsHandlerOnAMirror(
       AdminCall<Q, A> call) {
     try {
-      var _ = call.run(new Mirror(), emptyRequest(call), RequestContext.internal(Deadline.DEFAULT));
+      var _ =
+          call.run(new Mirror(), call.emptyRequest(), RequestContext.internal(Deadline.DEFAULT));
       return true;
     } catch (UnsupportedOperationException fakeComponent) {
       return true;
@@ -289,10 +289,6 @@ class AdminCallTest {
       assertTrue(e.error().getMessage().contains("is a mirror"), e::toString);
       return false;
     }
-  }
-
-  private static <Q extends Message> Q emptyRequest(AdminCall<Q, ?> call) {
-    return call.method().parseRequest(InputStream.nullInputStream());
   }
 
   private class TestNode extends FakeMember {

@@ -57,7 +57,7 @@ public record ClusterAdmin(
   }
 
   public LeaderChange transfer(TransferRequest request, RequestContext call) {
-    PeerAddress target = find(request.getTarget());
+    PeerAddress target = find(request.getNode());
     if (!isSelf(target)) {
       return leadershipTransfer.transferTo(
           target, "transfer", call.caller().requester(), call.deadline());

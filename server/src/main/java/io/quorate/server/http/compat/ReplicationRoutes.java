@@ -191,10 +191,14 @@ public record ReplicationRoutes(AdminRequestExecutor admin, String bindAddress, 
             "changes the replication mode of the running cluster",
             ClusterRoutes.SetMode.class,
             Promoted.class,
-            (fields, context) ->
-                admin
-                    .call(SET_REPLICATION_MODE, fields.toRequest(), context.caller())
-                    .thenApply(ReplicationRoutes::promoted)));
+            this::setMode));
+  }
+
+  private CompletableFuture<Promoted> setMode(
+      ClusterRoutes.SetMode fields, RequestContext context) {
+    return admin
+        .call(SET_REPLICATION_MODE, admin.toRequest(SET_REPLICATION_MODE, fields), context.caller())
+        .thenApply(ReplicationRoutes::promoted);
   }
 
   private <A> Route<Route.NoParameters, A> viewRoute(

@@ -1,5 +1,7 @@
 package io.quorate.server.http.route;
 
+import com.google.common.base.Preconditions;
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.ErrorCode;
@@ -15,10 +17,11 @@ import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.rpc.AsyncCalls;
+import java.lang.reflect.RecordComponent;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -36,14 +39,46 @@ public record AdminRequestExecutor(
   public static final String ACCEPT_LOSS =
       "if true, proceeds even if acknowledged writes will or may be lost";
 
-  /** Completes a route that converts its fields to a request, and returns the entry's reply. */
-  public <F, Q extends Message, A extends Message> Route<F, A> route(
-      Route.Builder route, AdminCall<Q, A> entry, Class<F> fields, Function<F, Q> toRequest) {
+  /** Completes a route that runs an entry with its {@linkplain #toRequest fields}. */
+  public <F extends Record, Q extends Message, A extends Message> Route<F, A> route(
+      Route.Builder route, AdminCall<Q, A> entry, Class<F> fields) {
     return route.other(
         entry.rule(),
         fields,
         entry.replyType(),
-        (given, call) -> call(entry, toRequest.apply(given), call));
+        (it, call) -> call(entry, toRequest(entry, it), call));
+  }
+
+  /**
+   * Copies the fields of a route to the fields of the same name in an entry's request. A number
+   * must be positive, because 0 would select the default. Only {@code node} need not have a
+   * counterpart, because it may select the node that serves the request.
+   */
+  @SuppressWarnings("unchecked") // A message's builder builds a message of the same type.
+  public <Q extends Message> Q toRequest(AdminCall<Q, ?> entry, Record fields) {
+    Message.Builder request = entry.emptyRequest().toBuilder();
+    for (RecordComponent component : ApiJson.components(fields.getClass())) {
+      String name = ApiJson.name(component);
+      Object value = ApiJson.value(component, fields);
+      FieldDescriptor field = request.getDescriptorForType().findFieldByName(name);
+      Preconditions.checkState(field != null || name.equals("node"), "no request field %s", name);
+      if (field != null && value != null) {
+        request.setField(field, toValue(field, value));
+      }
+    }
+    return (Q) request.build();
+  }
+
+  private Object toValue(FieldDescriptor field, Object value) {
+    String name = field.getName();
+    return switch (value) {
+      case Number number when field.getJavaType() == FieldDescriptor.JavaType.INT ->
+          JsonFields.optionalCount(name, number.longValue());
+      case Number number -> JsonFields.inRange(name, number.longValue(), 1, Long.MAX_VALUE);
+      case Enum<?> constant -> constant.name().toLowerCase(Locale.ROOT);
+      case String node when name.equals("node") && node.equals("_local") -> self.get().getNodeId();
+      default -> value;
+    };
   }
 
   /** Runs an entry with the request's {@code timeout_ms}, or else with its own timeout. */
@@ -80,11 +115,6 @@ public record AdminRequestExecutor(
     return status(call.context().deadline());
   }
 
-  /** Replaces the alias {@code _local} with the ID of this node. */
-  public String resolve(String node) {
-    return node.equals("_local") ? self.get().getNodeId() : node;
-  }
-
   /**
    * Runs a task that concerns a node's own files if the node is this one, and otherwise redirects
    * the client to that node. The task does not depend on the rest of the cluster being available.
@@ -92,6 +122,12 @@ public record AdminRequestExecutor(
   public <A> CompletableFuture<A> onNode(
       String node, ApiCall call, Supplier<CompletableFuture<A>> task) {
     return isLocal(node) ? task.get() : status(call).thenCompose(all -> redirect(all, node, call));
+  }
+
+  /** Runs an entry as such a task. */
+  public <Q extends Message, A extends Message> CompletableFuture<A> onNode(
+      String node, AdminCall<Q, A> entry, Q request, ApiCall call) {
+    return onNode(node, call, () -> call(entry, request, call));
   }
 
   /**

@@ -244,12 +244,16 @@ public record AuthRoutes(AdminRequestExecutor admin) {
       Route.Builder route,
       Class<Q> type,
       BiFunction<Q, AuthChange.Builder, AuthChange.Builder> describe) {
-    return admin.route(
-        route, CHANGE_POLICY, type, it -> toRequest(describe.apply(it, AuthChange.newBuilder())));
+    return route.other(
+        CHANGE_POLICY.rule(),
+        type,
+        ChangePolicyReply.class,
+        (request, call) -> apply(describe.apply(request, AuthChange.newBuilder()), call));
   }
 
-  private static ChangePolicyRequest toRequest(AuthChange.Builder change) {
-    return ChangePolicyRequest.newBuilder().setChange(change).build();
+  private CompletableFuture<ChangePolicyReply> apply(AuthChange.Builder change, ApiCall call) {
+    return admin.call(
+        CHANGE_POLICY, ChangePolicyRequest.newBuilder().setChange(change).build(), call);
   }
 
   private static AuthRole.Builder role(String name, List<RoleGrant> grants) {
@@ -286,8 +290,7 @@ public record AuthRoutes(AdminRequestExecutor admin) {
             .setExpiresMs(expiresMs == null ? 0 : expiresMs)
             .setDescription(orEmpty(request.description));
     call.setResponseHeader("Cache-Control", "no-store");
-    return admin
-        .call(CHANGE_POLICY, toRequest(AuthChange.newBuilder().setCreateToken(stored)), call)
+    return apply(AuthChange.newBuilder().setCreateToken(stored), call)
         .thenApply(_ -> new IssuedToken(token.id(), token.secretText(), expiresMs));
   }
 }

@@ -15,38 +15,23 @@ import static io.quorate.server.admin.AdminCallTable.TRANSFER_LEADERSHIP;
 import static io.quorate.server.http.route.AdminRequestExecutor.ACCEPT_LOSS;
 import static io.quorate.server.http.route.AdminRequestExecutor.DRY_RUN;
 import static io.quorate.server.http.route.JsonFields.inRange;
-import static io.quorate.server.http.route.JsonFields.isTrue;
-import static io.quorate.server.http.route.JsonFields.orEmpty;
 import static io.quorate.server.security.Rule.CLUSTER_READ;
 
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.quorate.proto.v1.ClusterStatus;
-import io.quorate.proto.v1.ElectionsRequest;
-import io.quorate.proto.v1.GetScrubRequest;
-import io.quorate.proto.v1.IsolateLeaderRequest;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.proto.v1.PromoteReplicaRequest;
-import io.quorate.proto.v1.RecoverClusterRequest;
+import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.ReplicationModeStatus;
 import io.quorate.proto.v1.ReplicationSummary;
-import io.quorate.proto.v1.RestoreClusterRequest;
-import io.quorate.proto.v1.SetAutoFailoverRequest;
-import io.quorate.proto.v1.SetReplicationModeRequest;
-import io.quorate.proto.v1.StartScrubRequest;
-import io.quorate.proto.v1.StatusRequest;
-import io.quorate.proto.v1.StepDownRequest;
-import io.quorate.proto.v1.TransferRequest;
 import io.quorate.server.api.ClusterActivity;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.http.route.AdminRequestExecutor;
 import io.quorate.server.http.route.ApiCall;
-import io.quorate.server.http.route.HttpException;
 import io.quorate.server.http.route.JsonFields;
 import io.quorate.server.http.route.Route;
 import io.quorate.server.http.route.Route.NoParameters;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -102,21 +87,7 @@ public record ClusterRoutes(AdminRequestExecutor admin) {
       @JsonPropertyDescription(
               "if true, the change proceeds even though an unreachable replica may have been"
                   + " promoted")
-          @Nullable Boolean acceptLoss) {
-    public SetReplicationModeRequest toRequest() {
-      if (mode.isEmpty()) {
-        throw HttpException.invalid("mode must be async, semi-sync or sync");
-      }
-      if (syncQuorum != null && syncQuorum < 1) {
-        throw HttpException.invalid("sync_quorum must be at least 1; found " + syncQuorum);
-      }
-      return SetReplicationModeRequest.newBuilder()
-          .setMode(mode)
-          .setSyncQuorum(Objects.requireNonNullElse(syncQuorum, 0))
-          .setAcceptLoss(isTrue(acceptLoss))
-          .build();
-    }
-  }
+          @Nullable Boolean acceptLoss) {}
 
   record AutoFailover(
       @JsonPropertyDescription("whether the members elect the primary") Boolean enabled,
@@ -147,14 +118,12 @@ public record ClusterRoutes(AdminRequestExecutor admin) {
         admin.route(
             Route.v1("GET", "/v1/cluster", "getCluster", "returns the status of the cluster"),
             STATUS,
-            NoParameters.class,
-            _ -> StatusRequest.getDefaultInstance()),
+            NoParameters.class),
         admin.route(
             Route.v1(
                 "GET", "/v1/cluster/elections", "listElections", "lists recent leader changes"),
             ELECTIONS,
-            Elections.class,
-            ClusterRoutes::elections),
+            Elections.class),
         Route.v1(
                 "GET",
                 "/v1/cluster/activity",
@@ -164,13 +133,11 @@ public record ClusterRoutes(AdminRequestExecutor admin) {
         admin.route(
             Route.v1("PUT", "/v1/cluster/leader", "transferLeadership", "makes a node the leader"),
             TRANSFER_LEADERSHIP,
-            Transfer.class,
-            it -> TransferRequest.newBuilder().setTarget(admin.resolve(it.node)).build()),
+            Transfer.class),
         admin.route(
             Route.v1("POST", "/v1/cluster/step-down", "stepDown", "makes the leader step down"),
             STEP_DOWN,
-            NoParameters.class,
-            _ -> StepDownRequest.getDefaultInstance()),
+            NoParameters.class),
         admin.route(
             Route.v1(
                 "POST",
@@ -178,35 +145,23 @@ public record ClusterRoutes(AdminRequestExecutor admin) {
                 "isolateLeader",
                 "makes the leader ignore its peers, to test an election"),
             ISOLATE_LEADER,
-            Isolate.class,
-            ClusterRoutes::isolate),
+            Isolate.class),
         admin.route(
             Route.v1(
                 "POST", "/v1/cluster/recover", "recoverCluster", "recovers from a lost quorum"),
             RECOVER_CLUSTER,
-            Recover.class,
-            it ->
-                RecoverClusterRequest.newBuilder()
-                    .setAcceptLoss(isTrue(it.acceptLoss))
-                    .setDryRun(isTrue(it.dryRun))
-                    .build()),
-        admin.route(
-            Route.v1(
-                "POST", "/v1/cluster/restore", "restoreCluster", "switches to a staged backup"),
-            RESTORE_CLUSTER,
-            Restore.class,
-            ClusterRoutes::restore),
+            Recover.class),
+        Route.v1("POST", "/v1/cluster/restore", "restoreCluster", "switches to a staged backup")
+            .other(RESTORE_CLUSTER.rule(), Restore.class, PromotionReply.class, this::restore),
         admin.route(
             Route.v1(
                 "POST", "/v1/cluster/scrub", "startScrub", "starts comparing the members' data"),
             START_SCRUB,
-            Scrub.class,
-            it -> StartScrubRequest.newBuilder().setNode(admin.resolve(orEmpty(it.node))).build()),
+            Scrub.class),
         admin.route(
             Route.v1("GET", "/v1/cluster/scrub", "getScrub", "reports the current or last scrub"),
             GET_SCRUB,
-            NoParameters.class,
-            _ -> GetScrubRequest.getDefaultInstance()),
+            NoParameters.class),
         Route.v1("GET", "/v1/replication", "getReplication", "returns the mode, replicas and lag")
             .other(
                 STATUS.rule(),
@@ -216,18 +171,11 @@ public record ClusterRoutes(AdminRequestExecutor admin) {
         admin.route(
             Route.v1("POST", "/v1/replication/promote", "promoteReplica", "promotes a replica"),
             PROMOTE_REPLICA,
-            Promote.class,
-            it ->
-                PromoteReplicaRequest.newBuilder()
-                    .setNode(admin.resolve(orEmpty(it.node)))
-                    .setAcceptLoss(isTrue(it.acceptLoss))
-                    .setDryRun(isTrue(it.dryRun))
-                    .build()),
+            Promote.class),
         admin.route(
             Route.v1("PUT", "/v1/replication/mode", "setReplicationMode", "changes the mode"),
             SET_REPLICATION_MODE,
-            SetMode.class,
-            SetMode::toRequest),
+            SetMode.class),
         admin.route(
             Route.v1(
                 "PUT",
@@ -235,17 +183,7 @@ public record ClusterRoutes(AdminRequestExecutor admin) {
                 "setAutoFailover",
                 "turns automatic failover on or off"),
             SET_AUTO_FAILOVER,
-            AutoFailover.class,
-            it ->
-                SetAutoFailoverRequest.newBuilder()
-                    .setEnabled(it.enabled)
-                    .setDryRun(isTrue(it.dryRun))
-                    .build()));
-  }
-
-  private static ElectionsRequest elections(Elections request) {
-    long limit = request.limit == null ? 0 : inRange("limit", request.limit, 1, Integer.MAX_VALUE);
-    return ElectionsRequest.newBuilder().setLimit((int) limit).build();
+            AutoFailover.class));
   }
 
   private CompletableFuture<ClusterActivity> activity(Activity request, ApiCall call) {
@@ -256,28 +194,12 @@ public record ClusterRoutes(AdminRequestExecutor admin) {
     return admin.services().activity(Duration.ofMillis(windowMs), call.context().deadline());
   }
 
-  private static IsolateLeaderRequest isolate(Isolate request) {
-    var isolate = IsolateLeaderRequest.newBuilder();
-    if (request.durationMs != null) {
-      isolate.setDurationMs(request.durationMs);
-    }
-    if (request.term != null) {
-      isolate.setTerm(inRange("term", request.term, 1, Long.MAX_VALUE));
-    }
-    return isolate.build();
-  }
-
-  private static RestoreClusterRequest restore(Restore request) {
-    var restore =
-        RestoreClusterRequest.newBuilder()
-            .setTerm(inRange("term", request.term, 1, Long.MAX_VALUE))
-            .setIndex(inRange("index", request.index, 1, Long.MAX_VALUE))
-            .setAcceptLoss(isTrue(request.acceptLoss))
-            .setDryRun(isTrue(request.dryRun));
+  private CompletableFuture<PromotionReply> restore(Restore request, ApiCall call) {
+    var restore = admin.toRequest(RESTORE_CLUSTER, request);
     if (!restore.getDryRun() && !restore.getAcceptLoss()) {
       throw RequestException.refused(
           "a restore discards all later writes; to confirm, set \"accept_loss\": true");
     }
-    return restore.build();
+    return admin.call(RESTORE_CLUSTER, restore, call);
   }
 }

@@ -3,16 +3,10 @@ package io.quorate.server.http.v1;
 import static io.quorate.server.admin.AdminCallTable.CLIENTS;
 import static io.quorate.server.admin.AdminCallTable.TOP;
 import static io.quorate.server.admin.AdminCallTable.WATCHES;
-import static io.quorate.server.http.route.JsonFields.orEmpty;
 
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
-import io.quorate.proto.v1.ClientsRequest;
-import io.quorate.proto.v1.TopRequest;
-import io.quorate.proto.v1.WatchesRequest;
 import io.quorate.server.http.route.AdminRequestExecutor;
-import io.quorate.server.http.route.JsonFields;
 import io.quorate.server.http.route.Route;
-import io.quorate.server.request.load.LoadTracker;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -35,33 +29,14 @@ public record LoadRoutes(AdminRequestExecutor admin) {
         admin.route(
             Route.v1("GET", "/v1/cluster/top", "getTop", "returns the largest sources of load"),
             TOP,
-            Top.class,
-            it ->
-                TopRequest.newBuilder()
-                    .setSort(orEmpty(it.sort))
-                    .setLimit(checked(it.limit))
-                    .build()),
+            Top.class),
         admin.route(
             Route.v1("GET", "/v1/cluster/clients", "listClients", "lists the clients"),
             CLIENTS,
-            Clients.class,
-            it ->
-                ClientsRequest.newBuilder()
-                    .setClient(orEmpty(it.client))
-                    .setLimit(checked(it.limit))
-                    .build()),
+            Clients.class),
         admin.route(
             Route.v1("GET", "/v1/cluster/watches", "listWatches", "lists the open watches"),
             WATCHES,
-            Clients.class,
-            it ->
-                WatchesRequest.newBuilder()
-                    .setClient(orEmpty(it.client))
-                    .setLimit(checked(it.limit))
-                    .build()));
-  }
-
-  private static int checked(@Nullable Long limit) {
-    return limit == null ? 0 : (int) JsonFields.inRange("limit", limit, 1, LoadTracker.MAX_LIMIT);
+            Clients.class));
   }
 }

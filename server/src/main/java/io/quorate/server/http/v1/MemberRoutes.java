@@ -9,23 +9,14 @@ import static io.quorate.server.admin.AdminCallTable.REMOVE_NODE;
 import static io.quorate.server.admin.AdminCallTable.STATUS;
 import static io.quorate.server.admin.AdminCallTable.UNDRAIN_NODE;
 import static io.quorate.server.http.route.AdminRequestExecutor.NODE;
-import static io.quorate.server.http.route.JsonFields.isTrue;
 
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
-import io.quorate.proto.v1.AddNodeRequest;
 import io.quorate.proto.v1.ClusterStatus;
-import io.quorate.proto.v1.DemoteNodeRequest;
-import io.quorate.proto.v1.DrainNodeRequest;
 import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.proto.v1.OkToStopRequest;
-import io.quorate.proto.v1.PromoteNodeRequest;
-import io.quorate.proto.v1.RemoveNodeRequest;
-import io.quorate.proto.v1.UndrainNodeRequest;
 import io.quorate.server.http.route.AdminRequestExecutor;
 import io.quorate.server.http.route.Route;
 import java.util.List;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** Defines the endpoints under {@code /v1/nodes} that manage membership. Any member serves them. */
@@ -44,12 +35,7 @@ public record MemberRoutes(AdminRequestExecutor admin) {
               "the gRPC address, host:port, of a running node with an empty data directory")
           String address,
       @JsonPropertyDescription("the role of the new member; default: voter")
-          @Nullable MemberRole role) {
-    AddNodeRequest toRequest() {
-      String name = role == null ? "" : role.name().toLowerCase(Locale.ROOT);
-      return AddNodeRequest.newBuilder().setAddress(address).setRole(name).build();
-    }
-  }
+          @Nullable MemberRole role) {}
 
   record Target(@JsonPropertyDescription(NODE) String node) {}
 
@@ -76,46 +62,31 @@ public record MemberRoutes(AdminRequestExecutor admin) {
         admin.route(
             Route.v1("POST", "/v1/nodes", "addNode", "adds a node to the cluster"),
             ADD_NODE,
-            Add.class,
-            Add::toRequest),
+            Add.class),
         admin.route(
             Route.v1("DELETE", PATH, "removeNode", "removes a member permanently"),
             REMOVE_NODE,
-            ForcedTarget.class,
-            it ->
-                RemoveNodeRequest.newBuilder()
-                    .setNode(admin.resolve(it.node))
-                    .setForce(isTrue(it.force))
-                    .build()),
+            ForcedTarget.class),
         admin.route(
             Route.v1("POST", PATH + "/demote", "demoteNode", "demotes a voter to a learner"),
             DEMOTE_NODE,
-            ForcedTarget.class,
-            it ->
-                DemoteNodeRequest.newBuilder()
-                    .setNode(admin.resolve(it.node))
-                    .setForce(isTrue(it.force))
-                    .build()),
+            ForcedTarget.class),
         admin.route(
             Route.v1("POST", PATH + "/promote", "promoteNode", "promotes a learner to a voter"),
             PROMOTE_NODE,
-            Target.class,
-            it -> PromoteNodeRequest.newBuilder().setNode(admin.resolve(it.node)).build()),
+            Target.class),
         admin.route(
             Route.v1("PUT", PATH + "/drain", "drainNode", "keeps leadership away from a node"),
             DRAIN_NODE,
-            Target.class,
-            it -> DrainNodeRequest.newBuilder().setNode(admin.resolve(it.node)).build()),
+            Target.class),
         admin.route(
             Route.v1("DELETE", PATH + "/drain", "undrainNode", "cancels a drain"),
             UNDRAIN_NODE,
-            Target.class,
-            it -> UndrainNodeRequest.newBuilder().setNode(admin.resolve(it.node)).build()),
+            Target.class),
         admin.route(
             Route.v1(
                 "GET", PATH + "/ok-to-stop", "okToStop", "checks whether a node can be stopped"),
             OK_TO_STOP,
-            Target.class,
-            it -> OkToStopRequest.newBuilder().setNode(admin.resolve(it.node)).build()));
+            Target.class));
   }
 }

@@ -13,7 +13,6 @@ import static io.quorate.server.admin.AdminCallTable.STAGE_BACKUP;
 import static io.quorate.server.admin.AdminCallTable.START_RESYNC;
 import static io.quorate.server.http.route.AdminRequestExecutor.NODE;
 import static io.quorate.server.http.route.JsonFields.inRange;
-import static io.quorate.server.http.route.JsonFields.isTrue;
 import static io.quorate.server.http.v1.MemberRoutes.PATH;
 import static io.quorate.server.security.Rule.CLUSTER_ADMIN;
 import static io.quorate.server.security.Rule.CLUSTER_READ;
@@ -21,24 +20,13 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import com.google.protobuf.Message;
-import io.quorate.proto.v1.CompactDiskRequest;
-import io.quorate.proto.v1.DiscardBackupRequest;
-import io.quorate.proto.v1.GetResyncRequest;
-import io.quorate.proto.v1.ListRollbacksRequest;
-import io.quorate.proto.v1.LocalStatusRequest;
-import io.quorate.proto.v1.MeasureDiskRequest;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.proto.v1.PromoteMirrorReply;
-import io.quorate.proto.v1.PromoteMirrorRequest;
 import io.quorate.proto.v1.ReadRollbackReply;
 import io.quorate.proto.v1.ReadRollbackRequest;
 import io.quorate.proto.v1.ReplicationConfigured;
 import io.quorate.proto.v1.ReplicationSettings;
-import io.quorate.proto.v1.ResyncReply;
 import io.quorate.proto.v1.RollbackList;
 import io.quorate.proto.v1.RolledBackRecord;
-import io.quorate.proto.v1.StageBackupRequest;
-import io.quorate.proto.v1.StartResyncRequest;
 import io.quorate.server.admin.AdminCall;
 import io.quorate.server.config.LogLevel;
 import io.quorate.server.http.route.AdminRequestExecutor;
@@ -51,6 +39,7 @@ import io.quorate.server.http.v1.MemberRoutes.Target;
 import io.quorate.server.logging.ProcessLogLevel;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -148,27 +137,35 @@ public record NodeRoutes(AdminRequestExecutor admin) {
         onNode(
             Route.v1("POST", PATH + "/resync", "startResync", "starts copying the leader's data"),
             START_RESYNC,
-            StartResyncRequest.getDefaultInstance()),
+            Target.class,
+            Target::node),
         onNode(
             Route.v1("GET", PATH + "/resync", "getResync", "reports a resync or a staged backup"),
             GET_RESYNC,
-            GetResyncRequest.getDefaultInstance()),
-        Route.v1("PUT", PATH + "/staged-backup", "stageBackup", "starts copying a backup")
-            .other(STAGE_BACKUP.rule(), StageBackup.class, ResyncReply.class, this::stageBackup),
+            Target.class,
+            Target::node),
+        onNode(
+            Route.v1("PUT", PATH + "/staged-backup", "stageBackup", "starts copying a backup"),
+            STAGE_BACKUP,
+            StageBackup.class,
+            StageBackup::node),
         onNode(
             Route.v1("DELETE", PATH + "/staged-backup", "discardBackup", "deletes a staged backup"),
             DISCARD_BACKUP,
-            DiscardBackupRequest.getDefaultInstance()),
+            Target.class,
+            Target::node),
         onNode(
             Route.v1(
                 "GET", PATH + "/disk", "getDiskUsage", "measures the parts of a data directory"),
             MEASURE_DISK,
-            MeasureDiskRequest.getDefaultInstance()),
+            Target.class,
+            Target::node),
         onNode(
             Route.v1(
                 "POST", PATH + "/compact", "compactDisk", "frees the space of deleted records"),
             COMPACT_DISK,
-            CompactDiskRequest.getDefaultInstance()),
+            Target.class,
+            Target::node),
         Route.v1("GET", PATH + "/rollbacks", "listRollbacks", "lists sets of rolled-back writes")
             .other(LIST_ROLLBACKS.rule(), Target.class, RollbackList.class, this::rollbacks),
         Route.v1("GET", PATH + "/rollbacks/{name}", "getRollback", "returns rolled-back values")
@@ -191,53 +188,37 @@ public record NodeRoutes(AdminRequestExecutor admin) {
                 "setLogLevel",
                 "sets a node's log level until a restart or SIGHUP")
             .other(CLUSTER_ADMIN, SetLogLevel.class, NodeLogLevel.class, this::setLogLevel),
-        Route.v1(
+        onNode(
+            Route.v1(
                 "POST",
                 "/v1/mirrors/{node}/promote",
                 "promoteMirror",
-                "turns a mirror into the only voter of a new cluster")
-            .other(
-                PROMOTE_MIRROR.rule(),
-                PromoteMirror.class,
-                PromoteMirrorReply.class,
-                this::promoteMirror));
+                "turns a mirror into the only voter of a new cluster"),
+            PROMOTE_MIRROR,
+            PromoteMirror.class,
+            PromoteMirror::node));
   }
 
-  private <Q extends Message, A extends Message> Route<Target, A> onNode(
-      Route.Builder route, AdminCall<Q, A> entry, Q request) {
+  private <F extends Record, Q extends Message, A extends Message> Route<F, A> onNode(
+      Route.Builder route, AdminCall<Q, A> entry, Class<F> fields, Function<F, String> node) {
     return route.other(
         entry.rule(),
-        Target.class,
+        fields,
         entry.replyType(),
-        (target, call) -> onNode(target.node(), entry, request, call));
-  }
-
-  private <Q extends Message, A extends Message> CompletableFuture<A> onNode(
-      String node, AdminCall<Q, A> entry, Q request, ApiCall call) {
-    return admin.onNode(node, call, () -> admin.call(entry, request, call));
+        (it, call) -> admin.onNode(node.apply(it), entry, admin.toRequest(entry, it), call));
   }
 
   /** Unlike the gRPC call, this reports the contacted node even while it is not serving. */
   private CompletableFuture<NodeStatus> status(Target target, ApiCall call) {
     return admin.isLocal(target.node())
         ? completedFuture(admin.self().get())
-        : admin.onNodeOrForward(
-            target.node(), LOCAL_STATUS, LocalStatusRequest.getDefaultInstance(), call);
-  }
-
-  private CompletableFuture<ResyncReply> stageBackup(StageBackup request, ApiCall call) {
-    var copy =
-        StageBackupRequest.newBuilder()
-            .setRepository(request.repository)
-            .setBackup(request.backup)
-            .setTerm(inRange("term", request.term, 1, Long.MAX_VALUE))
-            .setIndex(inRange("index", request.index, 1, Long.MAX_VALUE));
-    return onNode(request.node, STAGE_BACKUP, copy.build(), call);
+        : admin.onNodeOrForward(target.node(), LOCAL_STATUS, LOCAL_STATUS.emptyRequest(), call);
   }
 
   private CompletableFuture<RollbackList> rollbacks(Target target, ApiCall call) {
-    var list = ListRollbacksRequest.getDefaultInstance();
-    return admin.onNodeOrForward(target.node(), LIST_ROLLBACKS, list, call);
+
+    return admin.onNodeOrForward(
+        target.node(), LIST_ROLLBACKS, LIST_ROLLBACKS.emptyRequest(), call);
   }
 
   private CompletableFuture<RollbackPage> rollback(RollbackName request, ApiCall call) {
@@ -260,7 +241,7 @@ public record NodeRoutes(AdminRequestExecutor admin) {
             .setHeartbeatIntervalS(seconds("heartbeat_interval_ms", request.heartbeatIntervalMs))
             .setLogSize(JsonFields.optionalCount("log_size", request.logSize))
             .setReconnectIntervalS(seconds("reconnect_interval_ms", request.reconnectIntervalMs));
-    return onNode(request.node, CONFIGURE_REPLICATION, settings.build(), call);
+    return admin.onNode(request.node, CONFIGURE_REPLICATION, settings.build(), call);
   }
 
   private CompletableFuture<NodeLogLevel> logLevel(Target target, ApiCall call) {
@@ -283,15 +264,5 @@ public record NodeRoutes(AdminRequestExecutor admin) {
       throw HttpException.invalid("\"" + name + "\" must be a multiple of 1000; found " + millis);
     }
     return millis / 1000;
-  }
-
-  private CompletableFuture<PromoteMirrorReply> promoteMirror(PromoteMirror request, ApiCall call) {
-    PromoteMirrorRequest promotion =
-        PromoteMirrorRequest.newBuilder()
-            .setAcceptLoss(isTrue(request.acceptLoss))
-            .setForce(isTrue(request.force))
-            .setDryRun(isTrue(request.dryRun))
-            .build();
-    return onNode(request.node, PROMOTE_MIRROR, promotion, call);
   }
 }

@@ -201,7 +201,7 @@ class ClusterAdminTest {
   @Test
   void aFollowerForwardsToTheLeaderOnce() {
     raft.follow("b", 5);
-    run(TRANSFER_LEADERSHIP, "target: 'c'", CALL);
+    run(TRANSFER_LEADERSHIP, "node: 'c'", CALL);
     run(STEP_DOWN, "", CALL);
     run(ISOLATE_LEADER, "", CALL);
     run(ADD_NODE, "address: 'd:0'", CALL);
@@ -224,7 +224,7 @@ class ClusterAdminTest {
   void doesNotForwardARequestTwice() {
     raft.follow("b", 5);
     assertEquals(
-        ErrorCode.NOT_LEADER, code(() -> run(TRANSFER_LEADERSHIP, "target: 'c'", FORWARDED)));
+        ErrorCode.NOT_LEADER, code(() -> run(TRANSFER_LEADERSHIP, "node: 'c'", FORWARDED)));
     assertEquals(ErrorCode.NOT_LEADER, code(() -> run(REMOVE_NODE, "node: 'c'", FORWARDED)));
     assertEquals(List.of(), forwarded);
   }
@@ -240,14 +240,14 @@ class ClusterAdminTest {
   void waitsForANewLeaderToBecomeReady() {
     raft.become(new Leadership(Role.LEADER, 5, "a", false));
     Thread ready = Thread.startVirtualThread(() -> raft.lead(5));
-    assertEquals("b", run(TRANSFER_LEADERSHIP, "target: 'b'", CALL).getLeader());
+    assertEquals("b", run(TRANSFER_LEADERSHIP, "node: 'b'", CALL).getLeader());
     assertTrue(ready.getName().isEmpty());
   }
 
   @Test
   void transferToTheCurrentLeaderIsANoOp() {
     raft.lead(5);
-    LeaderChange change = run(TRANSFER_LEADERSHIP, "target: 'a'", CALL);
+    LeaderChange change = run(TRANSFER_LEADERSHIP, "node: 'a'", CALL);
     assertEquals("a", change.getLeader());
     assertEquals("a", change.getPrevious());
     assertEquals(List.of(), raft.transfers);
