@@ -3,9 +3,10 @@ package io.quorate.client;
 import java.util.List;
 
 /** Describes a role, which is a named set of grants. Immutable. */
-public record AuthRole(String name, List<Grant> grants) {
-  /** Creates the record, copying the lists. */
-  public AuthRole {
-    grants = List.copyOf(grants);
-  }
+public interface AuthRole {
+  /** Returns the name of the role. */
+  String name();
+
+  /** Returns the grants. */
+  List<Grant> grants();
 }

@@ -38,7 +38,7 @@ record ConnectionString(List<String> endpoints, boolean https, Map<String, Strin
     for (var host : hosts.split(",", -1)) {
       endpoints.add(endpoint(host.strip(), true));
     }
-    return endpoints;
+    return List.copyOf(endpoints);
   }
 
   /**

@@ -1,9 +1,10 @@
 package io.quorate.client;
 
-/**
- * Reports the number of keys in a range. Immutable.
- *
- * @param count the number of keys
- * @param header the response header, which has the revision at which the keys were counted
- */
-public record CountResult(long count, ResponseHeader header) {}
+/** Reports the number of keys in a range. Immutable. */
+public interface CountResult {
+  /** Returns the number of keys. */
+  long count();
+
+  /** Returns the response header, which has the revision at which the keys were counted. */
+  ResponseHeader header();
+}

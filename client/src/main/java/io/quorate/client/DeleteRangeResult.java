@@ -3,8 +3,11 @@ package io.quorate.client;
 /**
  * Reports the result of a range delete, which runs in atomic chunks of at most 1,000 keys.
  * Immutable.
- *
- * @param deleted the total number of deleted keys
- * @param write the acknowledgment of the final delete request
  */
-public record DeleteRangeResult(long deleted, WriteInfo write) {}
+public interface DeleteRangeResult {
+  /** Returns the total number of deleted keys. */
+  long deleted();
+
+  /** Returns the acknowledgment of the final delete request. */
+  WriteInfo write();
+}

@@ -7,39 +7,50 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
-/**
- * Describes one leader change, with its cause and its impact. Immutable.
- *
- * @param time the time of the change, by the new leader's wall clock
- * @param term the Raft term of the new leader
- * @param from the name of the previous leader; empty if there was none, or if it is unknown
- * @param to the name of the new leader
- * @param trigger the event that started the election, such as {@code "timeout"}, {@code "transfer"}
- *     or {@code "promotion"}; other values are possible, because the caller of a leadership
- *     transfer can supply a custom trigger
- * @param cause a human-readable description of the cause
- * @param kind the category of the cause, derived from measurements; empty if none was recorded
- * @param reported whether the previous leader has reported what it observed during the change, such
- *     as the number of writes with an unknown outcome
- * @param votes the number of voters known to have voted for the new leader, including itself; empty
- *     if unknown
- * @param timing the duration of each phase
- * @param inFlight the counts of log entries that were in flight during the change
- */
-public record Election(
-    Instant time,
-    long term,
-    Optional<String> from,
-    String to,
-    String trigger,
-    String cause,
-    Optional<Kind> kind,
-    boolean reported,
-    OptionalInt votes,
-    Timing timing,
-    InFlight inFlight) {
+/** Describes one leader change, with its cause and its impact. Immutable. */
+public interface Election {
+  /** Returns the time of the change, by the new leader's wall clock. */
+  Instant time();
+
+  /** Returns the Raft term of the new leader. */
+  long term();
+
+  /** Returns the name of the previous leader; empty if there was none, or if it is unknown. */
+  Optional<String> from();
+
+  /** Returns the name of the new leader. */
+  String to();
+
+  /**
+   * Returns the event that started the election, such as {@code "timeout"}, {@code "transfer"} or
+   * {@code "promotion"}; other values are possible, because the caller of a leadership transfer can
+   * supply a custom trigger.
+   */
+  String trigger();
+
+  /** Returns a human-readable description of the cause. */
+  String cause();
+
+  /** Returns the category of the cause, derived from measurements; empty if none was recorded. */
+  Optional<Kind> kind();
+
+  /**
+   * Returns whether the previous leader has reported what it observed during the change, such as
+   * the number of writes with an unknown outcome.
+   */
+  boolean reported();
+
+  /** Returns the number of votes for the new leader, including its own; empty if unknown. */
+  OptionalInt votes();
+
+  /** Returns the duration of each phase. */
+  Timing timing();
+
+  /** Returns the counts of log entries that were in flight during the change. */
+  InFlight inFlight();
+
   /** The cause of a leader change, as diagnosed from the nodes' measurements. */
-  public enum Kind {
+  enum Kind {
     /** The previous leader's process exited. */
     PROCESS_EXIT,
     /** The other members could not reach the previous leader over the network. */
@@ -70,23 +81,30 @@ public record Election(
     }
   }
 
-  /**
-   * Measures a leader change. A duration is empty if it was not measured. Immutable.
-   *
-   * @param detected the time from the start of the outage to the start of the election
-   * @param elected the time from the start of the election until the new leader was elected
-   * @param unavailable the time during which no write could be acknowledged
-   */
-  public record Timing(
-      Optional<Duration> detected, Optional<Duration> elected, Optional<Duration> unavailable) {}
+  /** Measures a leader change. A duration is empty if it was not measured. Immutable. */
+  interface Timing {
+    /** Returns the time from the start of the outage to the start of the election. */
+    Optional<Duration> detected();
 
-  /**
-   * Counts the log entries that were in flight during a leader change. Immutable.
-   *
-   * @param inherited the number of entries from earlier terms that the new leader had to commit
-   *     after its election; empty if they were not counted
-   * @param unknownOutcome the number of entries for which the previous leader reported an unknown
-   *     outcome to its callers; empty until the previous leader has sent this count
-   */
-  public record InFlight(OptionalLong inherited, OptionalLong unknownOutcome) {}
+    /** Returns the time from the start of the election until the new leader was elected. */
+    Optional<Duration> elected();
+
+    /** Returns the time during which no write could be acknowledged. */
+    Optional<Duration> unavailable();
+  }
+
+  /** Counts the log entries that were in flight during a leader change. Immutable. */
+  interface InFlight {
+    /**
+     * Returns the number of entries from earlier terms that the new leader had to commit after its
+     * election; empty if they were not counted.
+     */
+    OptionalLong inherited();
+
+    /**
+     * Returns the number of entries for which the previous leader reported an unknown outcome to
+     * its callers; empty until the previous leader has sent this count.
+     */
+    OptionalLong unknownOutcome();
+  }
 }

@@ -1,9 +1,10 @@
 package io.quorate.client;
 
-/**
- * Reports the result of {@link DocumentCollection#explainCount}. Immutable.
- *
- * @param count the exact number of matching documents
- * @param explanation how the documents were found
- */
-public record ExplainedCount(long count, QueryExplanation explanation) {}
+/** Reports the result of {@link DocumentCollection#explainCount}. Immutable. */
+public interface ExplainedCount {
+  /** Returns the exact number of matching documents. */
+  long count();
+
+  /** Returns how the documents were found. */
+  QueryExplanation explanation();
+}

@@ -2,12 +2,17 @@ package io.quorate.client;
 
 import java.time.Duration;
 
-/**
- * Reports a completed leadership transfer. Immutable.
- *
- * @param leader the name of the new leader
- * @param previous the name of the previous leader
- * @param term the Raft term of the new leader
- * @param duration the duration of the transfer
- */
-public record LeaderChange(String leader, String previous, long term, Duration duration) {}
+/** Reports a completed leadership transfer. Immutable. */
+public interface LeaderChange {
+  /** Returns the name of the new leader. */
+  String leader();
+
+  /** Returns the name of the previous leader. */
+  String previous();
+
+  /** Returns the Raft term of the new leader. */
+  long term();
+
+  /** Returns the duration of the transfer. */
+  Duration duration();
+}

@@ -1,14 +1,15 @@
 package io.quorate.client;
 
-/**
- * Describes why a lock or a leadership was lost. Immutable.
- *
- * @param reason the cause
- * @param message a description for people
- */
-public record LockLoss(Reason reason, String message) {
+/** Describes why a lock or a leadership was lost. Immutable. */
+public interface LockLoss {
+  /** Returns the cause. */
+  Reason reason();
+
+  /** Returns a description for people. */
+  String message();
+
   /** The cause of a loss. */
-  public enum Reason {
+  enum Reason {
     /** The lease has expired, or was not renewed in time and is about to expire. */
     EXPIRED,
     /**

@@ -6,25 +6,26 @@ import java.util.Optional;
 
 /**
  * Describes the recovery point of a mirror, and the cluster that its promotion created. Immutable.
- *
- * @param index the index of the last log entry that the mirror has applied
- * @param lastEntry when the leader wrote that entry; empty if unknown
- * @param completeUntil the mirror has every write that was acknowledged before this time; empty if
- *     unknown
- * @param clusterId the ID of the new cluster; empty if the mirror has not been promoted
- * @param sourceAvailable whether the mirror could still reach a leader of the original cluster
- * @param warnings what the operator must consider or do next
  */
-public record MirrorPromotion(
-    String name,
-    long index,
-    Optional<Instant> lastEntry,
-    Optional<Instant> completeUntil,
-    Optional<String> clusterId,
-    boolean sourceAvailable,
-    List<String> warnings) {
-  /** Creates a description, copying the list of warnings. */
-  public MirrorPromotion {
-    warnings = List.copyOf(warnings);
-  }
+public interface MirrorPromotion {
+  /** Returns the name of the mirror. */
+  String name();
+
+  /** Returns the index of the last log entry that the mirror has applied. */
+  long index();
+
+  /** Returns the time at which the leader wrote the last applied entry; empty if unknown. */
+  Optional<Instant> lastEntry();
+
+  /** Returns the time before which the mirror has every acknowledged write; empty if unknown. */
+  Optional<Instant> completeUntil();
+
+  /** Returns the ID of the new cluster; empty if the mirror has not been promoted. */
+  Optional<String> clusterId();
+
+  /** Returns whether the mirror could still reach a leader of the original cluster. */
+  boolean sourceAvailable();
+
+  /** Returns the consequences that the operator must consider, and the next steps. */
+  List<String> warnings();
 }

@@ -11,47 +11,67 @@ import java.util.Optional;
  *
  * <p>If the mirror is {@link State#UNREACHABLE}, the values are those of its last report.
  * Immutable.
- *
- * @param id the UUID of the mirror's data directory
- * @param address the gRPC address, {@code host:port}
- * @param httpAddress the HTTP address, {@code host:port}; empty if unknown
- * @param region the mirror's region; empty if none is configured
- * @param upstream the node that the mirror follows or last followed; empty if there is none
- * @param repository the backup repository that a file-based replica serves; empty for other mirrors
- * @param state the mirror's current state
- * @param reason why the mirror is not following its upstream; empty if it is
- * @param position the last log entry that the mirror has applied
- * @param lag how far the mirror is behind its upstream, which is one hop; only the entries and the
- *     time are measured
- * @param staleness an upper bound on the age of the mirror's data, measured from the leader; it
- *     keeps growing while any node on the path is down, and is empty if unknown
- * @param servesReads whether clients should read from the mirror
- * @param readWeight the mirror's relative share of load-balanced reads
- * @param bytesReceived the number of log and snapshot bytes received since the mirror started
- * @param fullSyncs the number of snapshot transfers since the mirror started
- * @param version the mirror's software version; empty if unknown
  */
-public record MirrorStatus(
-    String name,
-    String id,
-    String address,
-    Optional<String> httpAddress,
-    Optional<String> region,
-    Optional<Upstream> upstream,
-    Optional<String> repository,
-    State state,
-    Optional<String> reason,
-    Position position,
-    ReplicationLag lag,
-    Optional<Duration> staleness,
-    boolean servesReads,
-    int readWeight,
-    long bytesReceived,
-    long fullSyncs,
-    Optional<String> version) {
+public interface MirrorStatus {
+  /** Returns the name of the mirror. */
+  String name();
+
+  /** Returns the UUID of the mirror's data directory. */
+  String id();
+
+  /** Returns the gRPC address, {@code host:port}. */
+  String address();
+
+  /** Returns the HTTP address, {@code host:port}; empty if unknown. */
+  Optional<String> httpAddress();
+
+  /** Returns the mirror's region; empty if none is configured. */
+  Optional<String> region();
+
+  /** Returns the node that the mirror follows or last followed; empty if there is none. */
+  Optional<Upstream> upstream();
+
+  /** Returns the backup repository that a file-based replica serves; empty for other mirrors. */
+  Optional<String> repository();
+
+  /** Returns the mirror's current state. */
+  State state();
+
+  /** Returns why the mirror is not following its upstream; empty if it is. */
+  Optional<String> reason();
+
+  /** Returns the last log entry that the mirror has applied. */
+  Position position();
+
+  /**
+   * Returns how far the mirror is behind its upstream, which is one hop; only the entries and the
+   * time are measured.
+   */
+  ReplicationLag lag();
+
+  /**
+   * Returns an upper bound on the age of the mirror's data, measured from the leader; it keeps
+   * growing while any node on the path is down, and is empty if unknown.
+   */
+  Optional<Duration> staleness();
+
+  /** Returns whether clients should read from the mirror. */
+  boolean servesReads();
+
+  /** Returns the mirror's relative share of load-balanced reads. */
+  int readWeight();
+
+  /** Returns the number of log and snapshot bytes received since the mirror started. */
+  long bytesReceived();
+
+  /** Returns the number of snapshot transfers since the mirror started. */
+  long fullSyncs();
+
+  /** Returns the mirror's software version; empty if unknown. */
+  Optional<String> version();
 
   /** The operational state of a mirror. {@link MirrorStatus#reason} may give details. */
-  public enum State {
+  enum State {
     /** The mirror is opening its data or connecting for the first time. */
     STARTING,
     /** The mirror is receiving log entries from its upstream. */
@@ -80,21 +100,27 @@ public record MirrorStatus(
     }
   }
 
-  /**
-   * Identifies the member or mirror that a mirror follows. Immutable.
-   *
-   * @param name the name of the node
-   * @param id the UUID of the node's data directory
-   */
-  public record Upstream(String name, String id) {}
+  /** Identifies the member or mirror that a mirror follows. Immutable. */
+  interface Upstream {
+    /** Returns the name of the node. */
+    String name();
 
-  /**
-   * Describes the last log entry that a mirror has applied. Immutable.
-   *
-   * @param term the term of the entry
-   * @param index the index of the entry
-   * @param digest the digest of the data after the entry, in hexadecimal; empty if unknown
-   * @param time the leader's wall clock when it wrote the entry; empty if unknown
-   */
-  public record Position(long term, long index, Optional<String> digest, Optional<Instant> time) {}
+    /** Returns the UUID of the node's data directory. */
+    String id();
+  }
+
+  /** Describes the last log entry that a mirror has applied. Immutable. */
+  interface Position {
+    /** Returns the term of the entry. */
+    long term();
+
+    /** Returns the index of the entry. */
+    long index();
+
+    /** Returns the digest of the data after the entry, in hexadecimal; empty if unknown. */
+    Optional<String> digest();
+
+    /** Returns the leader's wall clock when it wrote the entry; empty if unknown. */
+    Optional<Instant> time();
+  }
 }

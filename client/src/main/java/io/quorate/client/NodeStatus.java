@@ -14,55 +14,74 @@ import java.util.OptionalLong;
  * Its version, region, read weight, term, applied index and data size are the last ones that it
  * reported, if any. The other counters that it reports itself are 0, except {@link
  * Storage#operations}, which is the last number that the leader knows. Immutable.
- *
- * @param name the name of the node; a replacement node inherits the name of the member that it
- *     replaces
- * @param id the UUID of the node's data directory
- * @param addresses the addresses on which the node listens
- * @param region the node's region; empty if none is configured
- * @param readWeight the node's relative share of load-balanced reads; 0 for a warm or dedicated
- *     standby, and 1 if it is unknown
- * @param version the node's software version; empty if it is unknown
- * @param role the node's current role
- * @param standby the kind of standby; empty for the leader, and for a node that cannot replace it
- *     now
- * @param voter whether the node votes in elections
- * @param state the node's current state
- * @param reachable whether the node responded to the status request as a member of the cluster
- * @param reason a description of the node's current problem, if any
- * @param raft the node's Raft state
- * @param storage the state of the node's data
- * @param progress the leader's view of the node as a replica
- * @param traffic the replication traffic to the node
- * @param clockOffset the node's wall clock minus the leader's, accurate to half a round trip; empty
- *     if unknown
- * @param security the node's TLS and access control state; empty if the node is unreachable
- * @param mirror the state of the node as a mirror; present only in the result of {@link
- *     Admin#localStatus} for a mirror
  */
-public record NodeStatus(
-    String name,
-    String id,
-    Addresses addresses,
-    Optional<String> region,
-    int readWeight,
-    Optional<String> version,
-    Role role,
-    Optional<Standby> standby,
-    boolean voter,
-    State state,
-    boolean reachable,
-    Optional<String> reason,
-    Raft raft,
-    Storage storage,
-    Progress progress,
-    Traffic traffic,
-    Optional<Duration> clockOffset,
-    Optional<Security> security,
-    Optional<MirrorStatus> mirror) {
+public interface NodeStatus {
+  /** Returns the name of the node, which a replacement node inherits. */
+  String name();
+
+  /** Returns the UUID of the node's data directory. */
+  String id();
+
+  /** Returns the addresses on which the node listens. */
+  Addresses addresses();
+
+  /** Returns the node's region; empty if none is configured. */
+  Optional<String> region();
+
+  /**
+   * Returns the node's relative share of load-balanced reads; 0 for a warm or dedicated standby,
+   * and 1 if it is unknown.
+   */
+  int readWeight();
+
+  /** Returns the node's software version; empty if it is unknown. */
+  Optional<String> version();
+
+  /** Returns the node's current role. */
+  Role role();
+
+  /** Returns the kind of standby; empty for the leader, and if the node cannot replace it now. */
+  Optional<Standby> standby();
+
+  /** Returns whether the node votes in elections. */
+  boolean voter();
+
+  /** Returns the node's current state. */
+  State state();
+
+  /** Returns whether the node responded to the status request as a member of the cluster. */
+  boolean reachable();
+
+  /** Returns a description of the node's current problem, if any. */
+  Optional<String> reason();
+
+  /** Returns the node's Raft state. */
+  Raft raft();
+
+  /** Returns the state of the node's data. */
+  Storage storage();
+
+  /** Returns the leader's view of the node as a replica. */
+  Progress progress();
+
+  /** Returns the replication traffic to the node. */
+  Traffic traffic();
+
+  /** Returns the node's wall clock minus the leader's, within half a round trip, if known. */
+  Optional<Duration> clockOffset();
+
+  /** Returns the node's TLS and access control state; empty if the node is unreachable. */
+  Optional<Security> security();
+
+  /**
+   * Returns the state of the node as a mirror; present only in the result of {@link
+   * Admin#localStatus} for a mirror.
+   */
+  Optional<MirrorStatus> mirror();
+
   /** {@return the address on which the node serves clients, {@code host:port}} */
-  public String address() {
-    return addresses.grpc();
+  default String address() {
+    return addresses().grpc();
   }
 
   /**
@@ -70,12 +89,12 @@ public record NodeStatus(
    *
    * @return false if the node is a witness, has a read weight of 0, or lags too far behind
    */
-  public boolean receivesReads() {
-    return readWeight > 0 && progress.servesReads();
+  default boolean receivesReads() {
+    return readWeight() > 0 && progress().servesReads();
   }
 
   /** The role of a node in the cluster. */
-  public enum Role {
+  enum Role {
     /** The node is the leader, which is called the primary in primary-replica mode. */
     LEADER,
     /** The node replicates the leader's log and votes in elections. */
@@ -101,7 +120,7 @@ public record NodeStatus(
   }
 
   /** The kind of a standby, which is a member that can replace the leader. */
-  public enum Standby {
+  enum Standby {
     /** The node also receives load-balanced reads. */
     HOT,
     /** The node receives no load-balanced reads, because its {@code reads.weight} is 0. */
@@ -121,7 +140,7 @@ public record NodeStatus(
   }
 
   /** The operational state of a node. {@link NodeStatus#reason} may give details. */
-  public enum State {
+  enum State {
     /** The node is opening its data and its log. */
     STARTING,
     /** The node is waiting to be admitted to the cluster or to receive its first entries. */
@@ -171,122 +190,156 @@ public record NodeStatus(
     }
   }
 
-  /**
-   * Lists the addresses of a node, each as {@code host:port}. Immutable.
-   *
-   * @param grpc the gRPC address
-   * @param raft the Raft address; empty until the node has joined a cluster
-   * @param http the HTTP address; empty until the node has joined a cluster
-   */
-  public record Addresses(String grpc, Optional<String> raft, Optional<String> http) {}
+  /** Lists the addresses of a node, each as {@code host:port}. Immutable. */
+  interface Addresses {
+    /** Returns the gRPC address. */
+    String grpc();
 
-  /**
-   * Describes a node's Raft state and log. Immutable.
-   *
-   * @param term the node's current term
-   * @param leader the name of the leader that the node follows; empty if it knows none
-   * @param leaderReady whether the node is the leader and is ready to accept writes
-   * @param commitIndex the highest log index that the node knows to be committed
-   * @param appliedIndex the index of the last log entry that the node has applied
-   * @param logStartIndex the first index in the node's log
-   * @param logBytes the size of the node's log, in bytes
-   * @param electionTimeout the node's current election timeout; empty on a mirror and if the node
-   *     is unreachable
-   */
-  public record Raft(
-      long term,
-      Optional<String> leader,
-      boolean leaderReady,
-      long commitIndex,
-      long appliedIndex,
-      long logStartIndex,
-      long logBytes,
-      Optional<ElectionTimeout> electionTimeout) {}
+    /** Returns the Raft address; empty until the node has joined a cluster. */
+    Optional<String> raft();
+
+    /** Returns the HTTP address; empty until the node has joined a cluster. */
+    Optional<String> http();
+  }
+
+  /** Describes a node's Raft state and log. Immutable. */
+  interface Raft {
+    /** Returns the node's current term. */
+    long term();
+
+    /** Returns the name of the leader that the node follows; empty if it knows none. */
+    Optional<String> leader();
+
+    /** Returns whether the node is the leader and is ready to accept writes. */
+    boolean leaderReady();
+
+    /** Returns the highest log index that the node knows to be committed. */
+    long commitIndex();
+
+    /** Returns the index of the last log entry that the node has applied. */
+    long appliedIndex();
+
+    /** Returns the first index in the node's log. */
+    long logStartIndex();
+
+    /** Returns the size of the node's log, in bytes. */
+    long logBytes();
+
+    /** Returns the current election timeout; empty on a mirror and if the node is unreachable. */
+    Optional<ElectionTimeout> electionTimeout();
+  }
 
   /**
    * Describes the range from which a node chooses its election timeouts. The range grows while the
    * node or its leader is slow. Immutable.
-   *
-   * @param min the minimum timeout
-   * @param max the maximum timeout
-   * @param reason why the range has this length: {@code configured}, {@code startup}, {@code
-   *     scheduling_delay}, {@code garbage_collection}, {@code late_heartbeats} or {@code
-   *     failed_elections}
    */
-  public record ElectionTimeout(Duration min, Duration max, String reason) {}
+  interface ElectionTimeout {
+    /** Returns the minimum timeout. */
+    Duration min();
 
-  /**
-   * Describes a node's data. Immutable.
-   *
-   * @param durableIndex the index of the last log entry whose effect has been flushed to the
-   *     database files; later entries are replayed from the log after a power failure
-   * @param operations the number of operations that the node has applied; empty if unknown
-   * @param keys the number of keys; an estimate shortly after the node starts, and if the keys do
-   *     not fit in its header table; empty on a witness and while the database is closed
-   * @param bytes the size of the database files, without the log and search indexes; empty on a
-   *     witness and while the database is closed
-   * @param digest the digest of the data; empty on a witness and while the database is closed
-   * @param clusterTime the replicated clock time (cluster time) of the last applied entry; empty if
-   *     there is none
-   */
-  public record Storage(
-      long durableIndex,
-      OptionalLong operations,
-      OptionalLong keys,
-      OptionalLong bytes,
-      Optional<Digest> digest,
-      Optional<Instant> clusterTime) {}
+    /** Returns the maximum timeout. */
+    Duration max();
+
+    /**
+     * Returns why the range has this length: {@code configured}, {@code startup}, {@code
+     * scheduling_delay}, {@code garbage_collection}, {@code late_heartbeats} or {@code
+     * failed_elections}.
+     */
+    String reason();
+  }
+
+  /** Describes a node's data. Immutable. */
+  interface Storage {
+    /**
+     * Returns the index of the last log entry whose effect has been flushed to the database files;
+     * later entries are replayed from the log after a power failure.
+     */
+    long durableIndex();
+
+    /** Returns the number of operations that the node has applied; empty if unknown. */
+    OptionalLong operations();
+
+    /**
+     * Returns the number of keys; an estimate shortly after the node starts, and if the keys do not
+     * fit in its header table; empty on a witness and while the database is closed.
+     */
+    OptionalLong keys();
+
+    /**
+     * Returns the size of the database files, without the log and search indexes; empty on a
+     * witness and while the database is closed.
+     */
+    OptionalLong bytes();
+
+    /** Returns the digest of the data; empty on a witness and while the database is closed. */
+    Optional<Digest> digest();
+
+    /** Returns the replicated clock time (cluster time) of the last applied entry, if any. */
+    Optional<Instant> clusterTime();
+  }
 
   /**
    * Summarizes a node's data. Nodes with the same data have equal digests at the same index.
    * Immutable.
-   *
-   * @param root the root hash, in hexadecimal
-   * @param index the applied index at which the digest was taken
    */
-  public record Digest(String root, long index) {}
+  interface Digest {
+    /** Returns the root hash, in hexadecimal. */
+    String root();
+
+    /** Returns the applied index at which the digest was taken. */
+    long index();
+  }
 
   /**
    * Describes a replica from the leader's point of view. A replica that has lost contact with the
    * leader reports its own estimate. Immutable.
-   *
-   * @param state the state of the replica; {@link ReplicaState#UNKNOWN} for the leader itself
-   * @param lag how far the replica is behind the leader
-   * @param catchUp the estimated time until the replica catches up at its current rate; empty if
-   *     unknown or if it is not catching up
-   * @param lastContact the time at which the leader last heard from the replica; empty if there has
-   *     been no contact since it became the leader
-   * @param servesReads whether the node's data is recent enough for reads; see also {@link
-   *     NodeStatus#receivesReads}
    */
-  public record Progress(
-      ReplicaState state,
-      ReplicationLag lag,
-      Optional<Duration> catchUp,
-      Optional<Instant> lastContact,
-      boolean servesReads) {}
+  interface Progress {
+    /** Returns the state of the replica; {@link ReplicaState#UNKNOWN} for the leader itself. */
+    ReplicaState state();
 
-  /**
-   * Measures the replication traffic to a node. Immutable.
-   *
-   * @param logBytesSent the number of log bytes that the leader has sent to the node since the
-   *     leader started; empty if unknown
-   * @param logBytesReceived the number of log bytes that the node has appended since it started
-   * @param snapshotBytesReceived the number of snapshot bytes that the node has received since it
-   *     started
-   * @param fullSyncs the number of snapshot transfers completed since the node started
-   * @param lastSnapshotBytes the size of the last snapshot that the node received; empty if it has
-   *     received none since it started
-   */
-  public record Traffic(
-      OptionalLong logBytesSent,
-      long logBytesReceived,
-      long snapshotBytesReceived,
-      long fullSyncs,
-      OptionalLong lastSnapshotBytes) {}
+    /** Returns how far the replica is behind the leader. */
+    ReplicationLag lag();
+
+    /**
+     * Returns the estimated time until the replica catches up at its current rate; empty if unknown
+     * or if it is not catching up.
+     */
+    Optional<Duration> catchUp();
+
+    /**
+     * Returns the time at which the leader last heard from the replica; empty if there has been no
+     * contact since it became the leader.
+     */
+    Optional<Instant> lastContact();
+
+    /** Returns whether the node's data is recent enough for reads. */
+    boolean servesReads();
+  }
+
+  /** Measures the replication traffic to a node. Immutable. */
+  interface Traffic {
+    /**
+     * Returns the number of log bytes that the leader has sent to the node since the leader
+     * started; empty if unknown.
+     */
+    OptionalLong logBytesSent();
+
+    /** Returns the number of log bytes that the node has appended since it started. */
+    long logBytesReceived();
+
+    /** Returns the number of snapshot bytes that the node has received since it started. */
+    long snapshotBytesReceived();
+
+    /** Returns the number of snapshot transfers completed since the node started. */
+    long fullSyncs();
+
+    /** Returns the size of the last snapshot that the node received since it started, if any. */
+    OptionalLong lastSnapshotBytes();
+  }
 
   /** Determines which of a node's connections use TLS. */
-  public enum TlsMode {
+  enum TlsMode {
     /** The node accepts and opens only plaintext connections. */
     DISABLED,
     /** The node accepts both kinds of connections, and opens plaintext connections. */
@@ -305,34 +358,39 @@ public record NodeStatus(
     }
   }
 
-  /**
-   * Describes a node's TLS and access control state. Immutable.
-   *
-   * @param tlsMode the node's {@code tls.mode} setting
-   * @param authEnforced whether the node enforces access control
-   * @param certificates the certificates that the node uses; empty if TLS is disabled
-   * @param reloadError why the node rejected its changed TLS files and still uses the previous
-   *     ones; empty if the files are in use
-   */
-  public record Security(
-      TlsMode tlsMode,
-      boolean authEnforced,
-      List<Certificate> certificates,
-      Optional<String> reloadError) {
-    /** Creates the description, and copies the list. */
-    public Security {
-      certificates = List.copyOf(certificates);
-    }
+  /** Describes a node's TLS and access control state. Immutable. */
+  interface Security {
+    /** Returns the node's {@code tls.mode} setting. */
+    TlsMode tlsMode();
+
+    /** Returns whether the node enforces access control. */
+    boolean authEnforced();
+
+    /** Returns the certificates that the node uses; empty if TLS is disabled. */
+    List<Certificate> certificates();
+
+    /**
+     * Returns why the node rejected its changed TLS files and still uses the previous ones; empty
+     * if the files are in use.
+     */
+    Optional<String> reloadError();
   }
 
-  /**
-   * Describes a certificate that a node presents or trusts. Immutable.
-   *
-   * @param purpose {@code server} or {@code ca}; or {@code peer} or {@code peer_ca} if the node
-   *     uses separate certificates for other nodes
-   * @param subject the subject's distinguished name, in RFC 2253 format
-   * @param serial the serial number, in hexadecimal
-   * @param expires the end of the validity period
-   */
-  public record Certificate(String purpose, String subject, String serial, Instant expires) {}
+  /** Describes a certificate that a node presents or trusts. Immutable. */
+  interface Certificate {
+    /**
+     * Returns either {@code server} or {@code ca}; or {@code peer} or {@code peer_ca} if the node
+     * uses separate certificates for other nodes.
+     */
+    String purpose();
+
+    /** Returns the subject's distinguished name, in RFC 2253 format. */
+    String subject();
+
+    /** Returns the serial number, in hexadecimal. */
+    String serial();
+
+    /** Returns the end of the validity period. */
+    Instant expires();
+  }
 }

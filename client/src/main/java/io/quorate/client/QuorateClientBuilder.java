@@ -3,6 +3,7 @@ package io.quorate.client;
 import io.opentelemetry.api.OpenTelemetry;
 import io.quorate.client.internal.ChannelSecurity;
 import io.quorate.client.internal.ClientImpl;
+import io.quorate.client.internal.Results;
 import io.quorate.tls.BearerToken;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -379,7 +380,7 @@ public final class QuorateClientBuilder {
 
   /** {@return a snapshot of this builder's current settings} */
   public ClientSettings settings() {
-    return new ClientSettings(
+    return new Results.ClientSettings(
         endpoints,
         discover,
         timeout,

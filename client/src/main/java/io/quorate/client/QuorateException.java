@@ -103,7 +103,7 @@ public abstract sealed class QuorateException extends RuntimeException
     return details.operationId();
   }
 
-  /** {@return all details of the failure as one record} */
+  /** {@return all details of the failure as one value} */
   public ErrorDetails details() {
     return details;
   }

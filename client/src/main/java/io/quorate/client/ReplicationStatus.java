@@ -7,26 +7,29 @@ import java.util.Optional;
 /**
  * Summarizes replication from the leader (the primary) to the other data nodes (its replicas).
  * Immutable.
- *
- * @param primary the primary; empty if none is known
- * @param replicas the replicas, ordered by name; includes unreachable replicas, but no witnesses
- * @param connectedReplicas the number of replicas that have a working connection to the primary,
- *     however far behind they are
- * @param upToDate whether there is a primary and every replica is reachable and {@link
- *     ReplicaState#CONNECTED}
- * @param maxLag the lag of the slowest replica; empty if no replica's lag is known
- * @param stats the replication traffic and backlog
  */
-public record ReplicationStatus(
-    ReplicationMode mode,
-    Optional<NodeStatus> primary,
-    List<NodeStatus> replicas,
-    int connectedReplicas,
-    boolean upToDate,
-    Optional<Duration> maxLag,
-    ReplicationStats stats) {
-  /** Creates an instance, copying the lists. */
-  public ReplicationStatus {
-    replicas = List.copyOf(replicas);
-  }
+public interface ReplicationStatus {
+  /** Returns the replication mode. */
+  ReplicationMode mode();
+
+  /** Returns the primary; empty if none is known. */
+  Optional<NodeStatus> primary();
+
+  /** Returns the replicas, ordered by name; includes unreachable replicas, but no witnesses. */
+  List<NodeStatus> replicas();
+
+  /** Returns the number of replicas that are connected to the primary, even if they lag. */
+  int connectedReplicas();
+
+  /**
+   * Returns whether there is a primary and every replica is reachable and {@link
+   * ReplicaState#CONNECTED}.
+   */
+  boolean upToDate();
+
+  /** Returns the lag of the slowest replica; empty if no replica's lag is known. */
+  Optional<Duration> maxLag();
+
+  /** Returns the replication traffic and backlog. */
+  ReplicationStats stats();
 }

@@ -21,15 +21,21 @@ public interface RequestListener {
    */
   void onCompleted(CompletedRequest request);
 
-  /**
-   * Describes a completed request. Immutable.
-   *
-   * @param operation the type of the request, such as {@code put} or {@code search_documents}
-   * @param duration the time until the result, including retries
-   * @param attempts how many times the request was sent; 0 if no node was reachable
-   * @param error the error code, or an empty optional if a node returned a result. A failed
-   *     precondition is a result.
-   */
-  record CompletedRequest(
-      String operation, Duration duration, int attempts, Optional<ErrorCode> error) {}
+  /** Describes a completed request. Immutable. */
+  interface CompletedRequest {
+    /** Returns the type of the request, such as {@code put} or {@code search_documents}. */
+    String operation();
+
+    /** Returns the time until the result, including retries. */
+    Duration duration();
+
+    /** Returns how many times the request was sent; 0 if no node was reachable. */
+    int attempts();
+
+    /**
+     * Returns the error code, or an empty optional if a node returned a result. A failed
+     * precondition is a result.
+     */
+    Optional<ErrorCode> error();
+  }
 }

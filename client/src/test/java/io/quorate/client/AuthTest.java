@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.FakeCluster.Reaction;
+import io.quorate.client.internal.AdminResults;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.tls.BearerToken;
@@ -43,8 +44,10 @@ class AuthTest {
     auth.createRole("ops", grants);
     auth.createUser("ada", List.of("ops"));
     var policy = auth.policy();
-    assertEquals(List.of(new AuthRole("ops", grants)), policy.roles());
-    assertEquals(List.of(new AuthUser("ada", List.of("ops"), UserLimits.DEFAULT)), policy.users());
+    assertEquals(List.of(new AdminResults.AuthRole("ops", grants)), policy.roles());
+    assertEquals(
+        List.of(new AdminResults.AuthUser("ada", List.of("ops"), UserLimits.DEFAULT)),
+        policy.users());
   }
 
   @Test

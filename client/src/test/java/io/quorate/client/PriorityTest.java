@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.FakeCluster.Reaction;
+import io.quorate.client.internal.Results;
 import io.quorate.proto.v1.Operation;
 import java.time.Duration;
 import java.util.List;
@@ -136,7 +137,8 @@ class PriorityTest {
     var lease = client.leases().grant(Duration.ofSeconds(1));
     react(Operation::hasLeaseKeepAlive, Reaction.delayed(400));
     // Only a reply can bring the remaining time below this.
-    var described = new Lease(lease.id(), lease.ttl(), Duration.ofHours(1), System.nanoTime());
+    var described =
+        new Results.Lease(lease.id(), lease.ttl(), Duration.ofHours(1), System.nanoTime());
     try (var keepAlive = client.leases().autoKeepAlive(described)) {
       var remaining =
           await().until(() -> keepAlive.lease().remaining(), time -> time.toMinutes() == 0);

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.client.internal.Results;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +31,7 @@ class ValuesTest {
 
   @Test
   void tokensRoundTripThroughText() {
-    var token = new ConsistencyToken(Bytes.utf8("group"), 1, 2, 3, 0, 0);
+    var token = new Results.ConsistencyToken(Bytes.utf8("group"), 1, 2, 3, 0, 0);
     assertEquals(token, ConsistencyToken.parse(token.toString()));
     assertThrows(IllegalArgumentException.class, () -> ConsistencyToken.parse("nonsense!"));
     assertThrows(IllegalArgumentException.class, () -> ConsistencyToken.parse(""));
@@ -38,11 +39,11 @@ class ValuesTest {
 
   @Test
   void tokensAreOrderedByEpochThenTermThenIndex() {
-    var low = new ConsistencyToken(Bytes.EMPTY, 1, 9, 900, 0, 0);
-    var high = new ConsistencyToken(Bytes.EMPTY, 2, 1, 1, 0, 0);
+    var low = new Results.ConsistencyToken(Bytes.EMPTY, 1, 9, 900, 0, 0);
+    var high = new Results.ConsistencyToken(Bytes.EMPTY, 2, 1, 1, 0, 0);
     assertEquals(high, low.max(high));
     assertEquals(high, high.max(low));
-    var later = new ConsistencyToken(Bytes.EMPTY, 2, 1, 2, 0, 0);
+    var later = new Results.ConsistencyToken(Bytes.EMPTY, 2, 1, 2, 0, 0);
     assertEquals(later, high.max(later));
   }
 
@@ -62,7 +63,8 @@ class ValuesTest {
       assertEquals(text, WriteConcern.parse(text).toString());
     }
     assertEquals(WriteConcern.PRIMARY, WriteConcern.parse("primary"));
-    var atLeast = Consistency.atLeast(new ConsistencyToken(Bytes.EMPTY, 1, 2, 3, 0, 0)).toString();
+    var atLeast =
+        Consistency.atLeast(new Results.ConsistencyToken(Bytes.EMPTY, 1, 2, 3, 0, 0)).toString();
     for (var text :
         List.of("linearizable", "lease", "session", "eventual", "bounded:500ms", atLeast)) {
       assertEquals(text, Consistency.parse(text).toString());
@@ -98,7 +100,7 @@ class ValuesTest {
   @Test
   void ifUnchangedRequiresTheRevisionVersionAndCreateRevision() {
     var current =
-        new KeyValue(
+        new Results.KeyValue(
             Bytes.utf8("k"), Bytes.EMPTY, 3, OptionalLong.empty(), 70, 60, Optional.empty());
     var expected = new Precondition(false, 3, 60, 70);
     assertEquals(expected, PutOptions.defaults().ifUnchanged(current).precondition());

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.FakeCluster.Reaction;
+import io.quorate.client.internal.Results;
 import io.quorate.proto.v1.DeleteRangeResult;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
@@ -220,7 +221,7 @@ class WriteOutcomeTest {
     assertEquals(Outcome.APPLIED, failed.outcome());
     assertEquals(42, failed.index());
     assertEquals(3, failed.requiredMembers());
-    assertEquals(new OpResult.Put(5, 0, Optional.empty()), failed.result().orElseThrow());
+    assertEquals(new Results.Put(5, 0, Optional.empty()), failed.result().orElseThrow());
     assertEquals(failed.operationId(), failed.write().map(WriteInfo::operationId));
     assertEquals(1, writes.get());
   }

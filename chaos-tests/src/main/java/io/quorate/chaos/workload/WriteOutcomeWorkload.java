@@ -22,6 +22,7 @@ import io.quorate.client.ReadPreference;
 import io.quorate.client.SessionExpiredException;
 import io.quorate.client.Transaction;
 import io.quorate.client.WriteConcern;
+import io.quorate.client.internal.Results;
 import io.quorate.history.OperationKind;
 import io.quorate.history.RecordedOperation;
 import io.quorate.history.Recorder;
@@ -230,13 +231,13 @@ public final class WriteOutcomeWorkload implements Workload {
         var delete =
             kv.delete(key, expected == UNCONDITIONAL ? options : options.ifVersion(expected));
         return new Completed(
-            new OpResult.Delete(delete.deleted(), delete.previous()), delete.write().operationId());
+            new Results.Delete(delete.deleted(), delete.previous()), delete.write().operationId());
       }
       var options = PutOptions.defaults();
       var put =
           kv.put(key, value, expected == UNCONDITIONAL ? options : options.ifVersion(expected));
       return new Completed(
-          new OpResult.Put(put.version(), put.createRevision(), put.previous()),
+          new Results.Put(put.version(), put.createRevision(), put.previous()),
           put.write().operationId());
     }
 
@@ -251,7 +252,7 @@ public final class WriteOutcomeWorkload implements Workload {
                   .then(value == null ? Op.delete(key) : Op.put(key, value))
                   .otherwise(Op.get(key)));
       return new Completed(
-          new OpResult.Transaction(done.succeeded(), done.results()), done.write().operationId());
+          new Results.Transaction(done.succeeded(), done.results()), done.write().operationId());
     }
 
     private void failed(RecordedOperation write, QuorateException failure) {

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.ReplicaState;
 import io.quorate.client.ReplicationLag;
+import io.quorate.client.internal.AdminResults;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
@@ -59,10 +60,10 @@ class StateDigestCheckTest {
   }
 
   private static NodeStatus status(String node, long index, String digest) {
-    return new NodeStatus(
+    return new AdminResults.NodeStatus(
         node,
         "",
-        new NodeStatus.Addresses("", Optional.empty(), Optional.empty()),
+        new AdminResults.Addresses("", Optional.empty(), Optional.empty()),
         Optional.empty(),
         1,
         Optional.empty(),
@@ -72,17 +73,19 @@ class StateDigestCheckTest {
         NodeStatus.State.RUNNING,
         true,
         Optional.empty(),
-        new NodeStatus.Raft(1, Optional.of("n1"), false, index, index, 0, 0, Optional.empty()),
-        new NodeStatus.Storage(
+        new AdminResults.Raft(1, Optional.of("n1"), false, index, index, 0, 0, Optional.empty()),
+        new AdminResults.Storage(
             index,
             OptionalLong.empty(),
             OptionalLong.empty(),
             OptionalLong.empty(),
-            digest.isEmpty() ? Optional.empty() : Optional.of(new NodeStatus.Digest(digest, index)),
+            digest.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new AdminResults.Digest(digest, index)),
             Optional.empty()),
-        new NodeStatus.Progress(
+        new AdminResults.Progress(
             ReplicaState.CONNECTED, ReplicationLag.ZERO, Optional.empty(), Optional.empty(), true),
-        new NodeStatus.Traffic(OptionalLong.empty(), 0, 0, 0, OptionalLong.empty()),
+        new AdminResults.Traffic(OptionalLong.empty(), 0, 0, 0, OptionalLong.empty()),
         Optional.empty(),
         Optional.empty(),
         Optional.empty());

@@ -8,17 +8,17 @@ import io.quorate.client.ErrorCode;
 import io.quorate.client.ErrorDetails;
 import io.quorate.client.OpResult;
 import io.quorate.client.OperationId;
-import io.quorate.client.OperationOutcome;
 import io.quorate.client.Outcome;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.QuorateException;
+import io.quorate.client.internal.Results;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class WriteOutcomeTest {
-  private static final OpResult FIRST = new OpResult.Put(1, 7, Optional.empty());
-  private static final OpResult SECOND = new OpResult.Put(2, 7, Optional.empty());
+  private static final OpResult FIRST = new Results.Put(1, 7, Optional.empty());
+  private static final OpResult SECOND = new Results.Put(2, 7, Optional.empty());
   private static final WriteOutcome ABANDONED = resolved(Optional.empty(), Optional.empty());
   private static final WriteOutcome REJECTED_AT_VERSION_3 =
       resolved(Optional.empty(), Optional.of(preconditionFailure(3)));
@@ -54,7 +54,7 @@ class WriteOutcomeTest {
       Optional<OpResult> result, Optional<QuorateException> rejection) {
     var outcome = result.isPresent() ? Outcome.APPLIED : Outcome.NOT_APPLIED;
     return WriteOutcome.of(
-        new OperationOutcome(new OperationId(1, 1), outcome, 9, result, rejection));
+        new Results.OperationOutcome(new OperationId(1, 1), outcome, 9, result, rejection));
   }
 
   private static QuorateException preconditionFailure(long found) {

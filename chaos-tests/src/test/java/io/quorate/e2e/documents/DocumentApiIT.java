@@ -18,12 +18,12 @@ import io.quorate.client.Filter;
 import io.quorate.client.InvalidArgumentException;
 import io.quorate.client.NotFoundException;
 import io.quorate.client.Op;
-import io.quorate.client.OpResult;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
 import io.quorate.client.Transaction;
+import io.quorate.client.internal.Results;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -82,7 +82,7 @@ class DocumentApiIT {
 
     var update = Op.updateMetadata("books", "b", Map.of("parts.title", "Engines"));
     assertEquals(
-        List.of(new OpResult.UpdateDocuments(List.of(2L))),
+        List.of(new Results.UpdateDocuments(List.of(2L))),
         client.kv().transaction(Transaction.when().then(update)).results());
     assertEquals(2, books.search("engines", 5).hits().size());
     var both =
@@ -146,7 +146,7 @@ class DocumentApiIT {
     assertEquals(1, documents.get("a").orElseThrow().version());
     var second = client.kv().transaction(first);
     assertFalse(second.succeeded());
-    assertEquals(List.of(new OpResult.DeleteDocuments(1, 0)), second.results());
+    assertEquals(List.of(new Results.DeleteDocuments(1, 0)), second.results());
     // The vector has the wrong number of dimensions, so the whole transaction must fail, including
     // its key-value write.
     var broken =

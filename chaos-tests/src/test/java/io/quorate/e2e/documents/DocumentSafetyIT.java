@@ -21,12 +21,12 @@ import io.quorate.client.Filter;
 import io.quorate.client.InvalidArgumentException;
 import io.quorate.client.NotFoundException;
 import io.quorate.client.Op;
-import io.quorate.client.OpResult;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ResultTooLargeException;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.Transaction;
+import io.quorate.client.internal.Results;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -448,7 +448,7 @@ class DocumentSafetyIT {
     assertEquals(0, documents.delete(List.of()).deleted());
     var name = documents.name();
     assertEquals(
-        List.of(new OpResult.PutDocuments(List.of()), new OpResult.DeleteDocuments(0, 0)),
+        List.of(new Results.PutDocuments(List.of()), new Results.DeleteDocuments(0, 0)),
         client
             .kv()
             .transaction(Transaction.when().then(Op.upsert(name), Op.deleteDocuments(name)))

@@ -32,6 +32,7 @@ import io.quorate.client.ScanOptions;
 import io.quorate.client.TooLargeException;
 import io.quorate.client.Transaction;
 import io.quorate.client.WriteConcern;
+import io.quorate.client.internal.Results;
 import io.quorate.e2e.TestBackups;
 import io.quorate.proto.v1.AcquireLockReply;
 import io.quorate.proto.v1.AcquireLockRequest;
@@ -198,7 +199,8 @@ class LocksIT {
       awaitWaiters("chair", 1);
       assertEquals("a", seen.take().orElseThrow().value());
       assertTrue(leader.proclaim("a2"));
-      var proclaimed = Optional.of(new LockHolder("a2", leader.fencingToken(), leader.leaseId()));
+      var proclaimed =
+          Optional.of(new Results.LockHolder("a2", leader.fencingToken(), leader.leaseId()));
       assertEquals(proclaimed, seen.take());
       assertEquals(proclaimed, elections.leader("chair"));
       assertTrue(leader.isHeld());

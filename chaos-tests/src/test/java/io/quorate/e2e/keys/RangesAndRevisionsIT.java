@@ -17,10 +17,10 @@ import io.quorate.client.FutureRevisionException;
 import io.quorate.client.KeyValue;
 import io.quorate.client.Kv;
 import io.quorate.client.Op;
-import io.quorate.client.OpResult;
 import io.quorate.client.ScanOptions;
 import io.quorate.client.TooLargeException;
 import io.quorate.client.Transaction;
+import io.quorate.client.internal.Results;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -85,11 +85,11 @@ class RangesAndRevisionsIT {
     var result = kv.transaction(outer).results().getLast();
     KeyValue last = kv.get("n/2").kv().orElseThrow();
     assertEquals(
-        new OpResult.Transaction(
+        new Results.Transaction(
             true,
             List.of(
-                new OpResult.GetRange(List.of(last), true, 1),
-                new OpResult.GetRange(List.of(), false, 2))),
+                new Results.GetRange(List.of(last), true, 1),
+                new Results.GetRange(List.of(), false, 2))),
         result);
   }
 

@@ -3,6 +3,7 @@ package io.quorate.cli.lock;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.LockHolder;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.internal.Results;
 import io.quorate.json.Json;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -56,7 +57,7 @@ final class LockCampaignCommand extends LockHoldingCommand {
                 .withGracePeriod(gracePeriod())
                 .tryCampaign(name, proposal, wait),
         (lock, lost, signals) -> {
-          print(Optional.of(new LockHolder(proposal, lock.fencingToken(), lock.leaseId())));
+          print(Optional.of(new Results.LockHolder(proposal, lock.fencingToken(), lock.leaseId())));
           return awaitSignal(lost, signals);
         });
   }

@@ -5,9 +5,9 @@ import io.quorate.cli.CommandFailure;
 import io.quorate.cli.DurationConverter;
 import io.quorate.cli.EmptyArgumentCheck;
 import io.quorate.client.DistributedLock;
-import io.quorate.client.LockHolder;
 import io.quorate.client.LockLoss;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.internal.Results;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.time.Duration;
@@ -77,7 +77,9 @@ final class LockRunCommand extends LockHoldingCommand {
         (lock, lost, signals) -> {
           if (!command.isEmpty()) return runCommand(lock, lost);
           if (output().json()) {
-            output().document(json(name, new LockHolder("", lock.fencingToken(), lock.leaseId())));
+            output()
+                .document(
+                    json(name, new Results.LockHolder("", lock.fencingToken(), lock.leaseId())));
           } else {
             output().line("acquired " + name + ", fencing token " + lock.fencingToken());
           }

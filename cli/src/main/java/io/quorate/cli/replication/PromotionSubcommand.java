@@ -3,10 +3,10 @@ package io.quorate.cli.replication;
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.data.TsvEscaper;
 import io.quorate.cli.output.PluralFormatter;
-import io.quorate.client.ErrorDetails;
 import io.quorate.client.PromotionResult;
 import io.quorate.client.UncommittedWrites;
 import io.quorate.client.UnsafeOperationException;
+import io.quorate.client.internal.Results;
 import io.quorate.proto.v1.PromotionReply;
 import java.time.Duration;
 import java.util.function.Supplier;
@@ -52,7 +52,7 @@ public abstract class PromotionSubcommand extends ClientCommand {
       return rejection;
     }
     return new UnsafeOperationException(
-        new ErrorDetails(
+        new Results.ErrorDetails(
             details.code(),
             details.outcome(),
             "nothing was changed" + details.message().substring(plan.length()),

@@ -8,14 +8,12 @@ import io.quorate.cli.CommandFailure;
 import io.quorate.cli.Terminal;
 import io.quorate.cli.data.RecallMeasurement.Report;
 import io.quorate.client.Bytes;
-import io.quorate.client.ConsistencyToken;
 import io.quorate.client.Document;
-import io.quorate.client.ResponseHeader;
-import io.quorate.client.SearchExplanation;
 import io.quorate.client.SearchExplanation.Method;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
 import io.quorate.client.SearchResult.Hit;
+import io.quorate.client.internal.Results;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,9 +28,9 @@ class RecallMeasurementTest {
 
   /** Returns hits such as "a9", whose digit is the score. An ID that starts with "new" is newer. */
   private static SearchResult result(String node, Method method, String hits) {
-    var token = new ConsistencyToken(Bytes.utf8("0123456789abcdef"), 1, 1, 1, 0, 0);
+    var token = new Results.ConsistencyToken(Bytes.utf8("0123456789abcdef"), 1, 1, 1, 0, 0);
     var header =
-        new ResponseHeader(
+        new Results.ResponseHeader(
             node,
             "leader",
             1,
@@ -43,11 +41,11 @@ class RecallMeasurementTest {
             Optional.empty(),
             token,
             REVISION);
-    return new SearchResult(
+    return new Results.SearchResult(
         Stream.of(hits.split(" ", -1)).map(RecallMeasurementTest::hit).toList(),
         method == Method.EXACT_SCAN,
         Optional.of(
-            new SearchExplanation(
+            new Results.SearchExplanation(
                 method, "", 1, method == Method.EXACT_SCAN ? 0 : 30, Optional.empty())),
         header);
   }
@@ -55,7 +53,7 @@ class RecallMeasurementTest {
   private static Hit hit(String id) {
     var revision = id.startsWith("new") ? REVISION + 1 : REVISION;
     var document = Document.stored(id, new float[0], Map.of(), 1, revision, revision);
-    return new Hit(document, id.charAt(id.length() - 1) - '0', 0, List.of());
+    return new Results.Hit(document, id.charAt(id.length() - 1) - '0', 0, List.of());
   }
 
   /** Measures one query, whose vector is that of the document "self9". */

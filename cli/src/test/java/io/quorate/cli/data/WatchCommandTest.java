@@ -8,7 +8,7 @@ import io.quorate.cli.ExitCode;
 import io.quorate.cli.FakeCluster;
 import io.quorate.cli.JsonDocument;
 import io.quorate.client.Bytes;
-import io.quorate.client.ConsistencyToken;
+import io.quorate.client.internal.Results;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
@@ -95,7 +95,7 @@ class WatchCommandTest {
   @Test
   void startsAtARevisionOrAfterAToken() {
     send(WatchEvent.Type.PUT, "a", "1");
-    var token = new ConsistencyToken(Bytes.utf8("group"), 1, 2, 3, 41, 0);
+    var token = new Results.ConsistencyToken(Bytes.utf8("group"), 1, 2, 3, 41, 0);
     assertEquals(ExitCode.OK, cluster.run("watch", "a", "--limit=1", "--start-revision=42").code());
     assertEquals(42, cluster.watch().requests.getLast().getStartRevision());
     assertEquals(ExitCode.OK, cluster.run("watch", "a", "--limit=1", "--after=" + token).code());

@@ -116,7 +116,7 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout) implements Admin {
     // With the term, a request that is delayed or repeated cannot isolate the next leader.
     request.setTerm(unary.status(timeout).getTerm());
     var reply = unary.send(ClusterGrpc.getIsolateLeaderMethod(), request.build(), timeout);
-    return new LeaderIsolation(
+    return new AdminResults.LeaderIsolation(
         reply.getNode(),
         reply.getTerm(),
         Duration.ofMillis(reply.getDurationMs()),
@@ -124,7 +124,7 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout) implements Admin {
   }
 
   private static LeaderChange toLeaderChange(io.quorate.proto.v1.LeaderChange reply) {
-    return new LeaderChange(
+    return new AdminResults.LeaderChange(
         reply.getLeader(),
         reply.getPrevious(),
         reply.getTerm(),
@@ -192,7 +192,7 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout) implements Admin {
   public OkToStopResult okToStop(String node) {
     var request = OkToStopRequest.newBuilder().setNode(node).build();
     var reply = unary.query(ClusterGrpc.getOkToStopMethod(), request, timeout);
-    return new OkToStopResult(
+    return new AdminResults.OkToStopResult(
         reply.getOk(),
         reply.getReason(),
         reply.getConsequencesList(),
@@ -226,7 +226,7 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout) implements Admin {
 
   private static MirrorPromotion toMirrorPromotion(PromoteMirrorReply reply) {
     var mirror = reply.getMirror();
-    return new MirrorPromotion(
+    return new AdminResults.MirrorPromotion(
         mirror.getName(),
         mirror.getAppliedIndex(),
         ProtoDecoder.instant(mirror.getLastEntryMs()),
@@ -296,7 +296,7 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout) implements Admin {
   private <Q> MembershipChange changeMembership(
       MethodDescriptor<Q, MembershipReply> method, Q request) {
     var reply = unary.send(method, request, timeout);
-    return new MembershipChange(
+    return new AdminResults.MembershipChange(
         reply.getNode(),
         reply.getVotersList(),
         reply.getLearnersList(),

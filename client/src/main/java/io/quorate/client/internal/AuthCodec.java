@@ -47,7 +47,7 @@ final class AuthCodec {
   }
 
   static CallerIdentity identity(WhoAmIReply reply) {
-    return new CallerIdentity(
+    return new AdminResults.CallerIdentity(
         reply.getName(),
         reply.getMethod(),
         reply.getRolesList(),
@@ -56,11 +56,12 @@ final class AuthCodec {
   }
 
   static AuthPolicy policy(io.quorate.proto.v1.AuthPolicy policy) {
-    return new AuthPolicy(
+    return new AdminResults.AuthPolicy(
         policy.getEnabled(),
         policy.getUsersList().stream().map(AuthCodec::user).toList(),
         policy.getRolesList().stream()
-            .map(role -> new AuthRole(role.getName(), grants(role.getGrantsList())))
+            .<AuthRole>map(
+                role -> new AdminResults.AuthRole(role.getName(), grants(role.getGrantsList())))
             .toList(),
         policy.getTokensList().stream().map(AuthCodec::token).toList());
   }
@@ -71,7 +72,7 @@ final class AuthCodec {
 
   private static AuthUser user(io.quorate.proto.v1.AuthUser user) {
     var limits = user.getLimits();
-    return new AuthUser(
+    return new AdminResults.AuthUser(
         user.getName(),
         user.getRolesList(),
         new UserLimits(
@@ -83,7 +84,7 @@ final class AuthCodec {
   }
 
   private static TokenInfo token(AuthToken token) {
-    return new TokenInfo(
+    return new AdminResults.TokenInfo(
         token.getId(),
         token.getUser(),
         Instant.ofEpochMilli(token.getCreatedMs()),

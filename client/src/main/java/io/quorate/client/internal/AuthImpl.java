@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.quorate.client.Auth;
 import io.quorate.client.AuthPolicy;
 import io.quorate.client.CallerIdentity;
-import io.quorate.client.ErrorDetails;
 import io.quorate.client.Grant;
 import io.quorate.client.IssuedToken;
 import io.quorate.client.Outcome;
@@ -126,7 +125,8 @@ record AuthImpl(UnaryRpcClient unary, Duration timeout) implements Auth {
     change(
         AuthChange.newBuilder().setCreateToken(stored),
         "if token " + token.id() + " is listed, revoke it, because its secret is lost");
-    return new IssuedToken(token.id(), token.secretText(), AuthCodec.expiry(expiresMs));
+    return new AdminResults.IssuedToken(
+        token.id(), token.secretText(), AuthCodec.expiry(expiresMs));
   }
 
   @Override
@@ -156,7 +156,7 @@ record AuthImpl(UnaryRpcClient unary, Duration timeout) implements Auth {
         throw e;
       }
       throw ErrorMapper.exception(
-          new ErrorDetails(
+          new Results.ErrorDetails(
               e.code(),
               e.outcome(),
               e.details().message().replace(UnaryRpcClient.CHECK_STATUS, adviceIfUnknown),

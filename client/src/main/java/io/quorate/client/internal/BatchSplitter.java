@@ -209,17 +209,17 @@ final class BatchSplitter<T, R> {
   }
 
   static WriteDocumentsResult written(List<WriteDocumentsResult> parts) {
-    return new WriteDocumentsResult(
+    return new Results.WriteDocumentsResult(
         parts.stream().flatMap(part -> part.versions().stream()).toList(), last(parts).write());
   }
 
   static DeleteDocumentsResult deleted(List<DeleteDocumentsResult> parts) {
-    return new DeleteDocumentsResult(
+    return new Results.DeleteDocumentsResult(
         parts.stream().mapToLong(DeleteDocumentsResult::deleted).sum(), last(parts).write());
   }
 
   static DocumentPage page(List<DocumentPage> parts) {
-    return new DocumentPage(
+    return new Results.DocumentPage(
         parts.stream().flatMap(part -> part.documents().stream()).toList(),
         Optional.empty(),
         Optional.empty(),

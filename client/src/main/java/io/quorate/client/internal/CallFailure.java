@@ -1,7 +1,6 @@
 package io.quorate.client.internal;
 
 import io.quorate.client.ErrorCode;
-import io.quorate.client.ErrorDetails;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateException;
 import io.quorate.proto.v1.Error;
@@ -136,7 +135,7 @@ final class CallFailure {
     var retryAfterMs = error == null ? 0 : error.getRetryAfterMs();
     var node = error != null && !error.getNode().isEmpty() ? error.getNode() : lastNode(call);
     var failure =
-        new ErrorDetails(
+        new Results.ErrorDetails(
             code,
             outcome,
             message.toString(),

@@ -109,8 +109,7 @@ final class CallSpan {
     }
     var duration = Duration.ofNanos(System.nanoTime() - startNanos);
     try {
-      listener.onCompleted(
-          new RequestListener.CompletedRequest(operation, duration, attempts, error));
+      listener.onCompleted(new Results.CompletedRequest(operation, duration, attempts, error));
     } catch (RuntimeException e) {
       log.warn("the request listener failed", e);
     }

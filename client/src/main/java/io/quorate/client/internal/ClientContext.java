@@ -2,7 +2,6 @@ package io.quorate.client.internal;
 
 import io.quorate.client.ClientSettings;
 import io.quorate.client.ErrorCode;
-import io.quorate.client.ErrorDetails;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateException;
 import java.time.Duration;
@@ -240,7 +239,7 @@ final class ClientContext {
    */
   private static QuorateException stalled(@Nullable Call call) {
     return ErrorMapper.exception(
-        new ErrorDetails(
+        new Results.ErrorDetails(
             ErrorCode.TIMEOUT,
             call == null || call.isWrite() ? Outcome.UNKNOWN : Outcome.NOT_APPLIED,
             "the client's I/O thread did not respond before the timeout; the process may be starved"
@@ -275,7 +274,7 @@ final class ClientContext {
 
   static QuorateException internalError(Throwable cause) {
     return ErrorMapper.exception(
-        new ErrorDetails(
+        new Results.ErrorDetails(
             ErrorCode.INTERNAL,
             Outcome.UNKNOWN,
             "internal error in the client (please report this bug): " + cause,

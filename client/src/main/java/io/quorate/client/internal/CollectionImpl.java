@@ -200,11 +200,14 @@ record CollectionImpl(ClientContext context, DocumentCalls calls, CallOptions ca
     for (var hit : ids.hits()) {
       var document = documents.get(hit.document().id());
       if (document != null && document.revision() == hit.document().revision()) {
-        hits.add(new SearchResult.Hit(document, hit.score(), hit.distance(), List.of()));
+        hits.add(new Results.Hit(document, hit.score(), hit.distance(), List.of()));
       }
     }
-    return new SearchResult(
-        hits, ids.exact() && hits.size() == ids.hits().size(), ids.explanation(), ids.header());
+    return new Results.SearchResult(
+        List.copyOf(hits),
+        ids.exact() && hits.size() == ids.hits().size(),
+        ids.explanation(),
+        ids.header());
   }
 
   @Override

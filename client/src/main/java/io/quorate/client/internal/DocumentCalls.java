@@ -53,7 +53,7 @@ import java.util.function.Supplier;
  */
 record DocumentCalls(KvCalls kv, String name, boolean embed) {
   private static final DeleteDocumentsResult NONE_DELETED =
-      new DeleteDocumentsResult(0, Optional.empty());
+      new Results.DeleteDocumentsResult(0, Optional.empty());
 
   DocumentCalls(KvCalls kv, String name) {
     this(kv, name, false);
@@ -200,7 +200,7 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
     return kv.write(callOptions, Operation.newBuilder().setPutDocuments(put).build(), scope)
         .thenApply(
             written ->
-                new WriteDocumentsResult(
+                new Results.WriteDocumentsResult(
                     written.reply().getResult().getPutDocuments().getVersionsList(),
                     written.info()));
   }
@@ -221,7 +221,7 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
     return kv.write(callOptions, Operation.newBuilder().setUpdateDocuments(update).build(), scope)
         .thenApply(
             written ->
-                new WriteDocumentsResult(
+                new Results.WriteDocumentsResult(
                     written.reply().getResult().getUpdateDocuments().getVersionsList(),
                     written.info()));
   }
@@ -245,7 +245,7 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
     return kv.read(callOptions, countRequest(filter, true), scope)
         .thenApply(
             reply ->
-                new ExplainedCount(
+                new Results.ExplainedCount(
                     reply.getCount(), DocumentCodec.explanation(reply.getExplanation())));
   }
 
@@ -258,7 +258,7 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
   private static DocumentPage page(ReadReply reply) {
     var list = reply.getDocuments();
     var next = list.getNextPage().toByteArray();
-    return new DocumentPage(
+    return new Results.DocumentPage(
         list.getDocumentsList().stream().map(DocumentCodec::document).toList(),
         next.length == 0
             ? Optional.empty()
@@ -302,7 +302,7 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
             written -> {
               var chunk = written.reply().getResult().getDeleteDocuments();
               var total =
-                  new DeleteDocumentsResult(
+                  new Results.DeleteDocumentsResult(
                       before.deleted() + chunk.getDeleted(), Optional.of(written.info()));
               var rest = ids.subList(ids.size() - chunk.getRemaining(), ids.size());
               scope.restartTimeout();

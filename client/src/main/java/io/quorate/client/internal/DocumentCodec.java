@@ -90,7 +90,7 @@ public final class DocumentCodec {
           case COSINE, UNRECOGNIZED -> DistanceMetric.COSINE;
         };
     var embedder = collection.getEmbedder();
-    return new CollectionInfo(
+    return new Results.CollectionInfo(
         collection.getName(),
         new CollectionOptions(
             collection.getDimension(),
@@ -111,9 +111,9 @@ public final class DocumentCodec {
         collection.getCreateRevision(),
         collection.getDocuments(),
         collection.getIndexingList().stream()
-            .map(
+            .<CollectionInfo.IndexProgress>map(
                 index ->
-                    new CollectionInfo.IndexProgress(
+                    new Results.IndexProgress(
                         index.getKind(),
                         index.getDocuments(),
                         Duration.ofMillis(index.getRemainingMs())))
@@ -121,7 +121,7 @@ public final class DocumentCodec {
         collection.getBuildingIndexesList(),
         collection.hasRecall()
             ? Optional.of(
-                new CollectionInfo.RecallEstimate(
+                new Results.RecallEstimate(
                     collection.getRecall().getValue(), collection.getRecall().getSamples()))
             : Optional.empty());
   }
@@ -263,11 +263,11 @@ public final class DocumentCodec {
   }
 
   static SearchResult result(io.quorate.proto.v1.SearchResult result, ResponseHeader header) {
-    return new SearchResult(
+    return new Results.SearchResult(
         result.getHitsList().stream()
-            .map(
+            .<SearchResult.Hit>map(
                 hit ->
-                    new SearchResult.Hit(
+                    new Results.Hit(
                         document(hit.getDocument()),
                         hit.getScore(),
                         hit.getDistance(),
@@ -281,7 +281,7 @@ public final class DocumentCodec {
   }
 
   private static SearchExplanation explanation(io.quorate.proto.v1.SearchExplanation explanation) {
-    return new SearchExplanation(
+    return new Results.SearchExplanation(
         switch (explanation.getMethod()) {
           case SEARCH_METHOD_TEXT -> SearchExplanation.Method.TEXT;
           case SEARCH_METHOD_EXACT_SCAN -> SearchExplanation.Method.EXACT_SCAN;
@@ -298,17 +298,18 @@ public final class DocumentCodec {
   }
 
   static QueryExplanation explanation(io.quorate.proto.v1.QueryExplanation explanation) {
-    return new QueryExplanation(
+    return new Results.QueryExplanation(
         explanation.getPlan(),
         explanation.getDocumentsExamined(),
         explanation.getIndexEntriesExamined());
   }
 
   private static SearchResult.Highlight excerpt(Highlight excerpt) {
-    return new SearchResult.Highlight(
+    return new Results.Highlight(
         excerpt.getField(),
         excerpt.getFragmentsList().stream()
-            .map(piece -> new SearchResult.Fragment(piece.getText(), piece.getMatch()))
+            .<SearchResult.Fragment>map(
+                piece -> new Results.Fragment(piece.getText(), piece.getMatch()))
             .toList());
   }
 }

@@ -48,7 +48,8 @@ import org.slf4j.LoggerFactory;
  */
 final class EndpointManager {
   private static final Logger log = LoggerFactory.getLogger(EndpointManager.class);
-  private static final Topology NONE = new Topology(0, Optional.empty(), List.of(), List.of());
+  private static final Topology NONE =
+      new Results.Topology(0, Optional.empty(), List.of(), List.of());
 
   private static final long INITIAL_CONNECT_TIMEOUT_MS = 1_000;
 
@@ -418,7 +419,8 @@ final class EndpointManager {
     var current = topology;
     var accepted = sender.mirror ? addsKnowledge(pushed) : !isOutdated(sender, pushed);
     mirrors.update(sender, pushed).forEach(this::connect);
-    topology = new Topology(current.term(), current.leader(), current.nodes(), mirrors.known());
+    topology =
+        new Results.Topology(current.term(), current.leader(), current.nodes(), mirrors.known());
     if (!accepted) {
       dropUnusedEndpoints();
       return false;
@@ -467,7 +469,7 @@ final class EndpointManager {
   }
 
   private void setTopology(long term, Optional<String> leader, List<Topology.Node> members) {
-    topology = new Topology(term, leader, members, topology.mirrors());
+    topology = new Results.Topology(term, leader, members, topology.mirrors());
     leaderId =
         members.stream()
             .filter(node -> leader.filter(node.address()::equals).isPresent())

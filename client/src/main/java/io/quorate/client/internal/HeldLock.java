@@ -89,7 +89,7 @@ final class HeldLock implements Leadership {
   }
 
   private void lose(Reason reason, String detail) {
-    var loss = new LockLoss(reason, "lost lock " + name + ": " + detail);
+    var loss = new Results.LockLoss(reason, "lost lock " + name + ": " + detail);
     if (ended.complete(Optional.of(loss))) {
       log.warn("{}", loss.message());
       // The lease is revoked only on close, because the application may still be working.

@@ -47,7 +47,7 @@ final class HolderWatch implements Elections.Observation {
     long lease = record.leaseId().orElse(0);
     return lease == 0
         ? Optional.empty()
-        : Optional.of(new LockHolder(record.valueString(), record.createRevision(), lease));
+        : Optional.of(new Results.LockHolder(record.valueString(), record.createRevision(), lease));
   }
 
   /** Starts the watch in the background, where it retries until it is established. */

@@ -2,7 +2,6 @@ package io.quorate.client.internal;
 
 import io.quorate.client.ClientSettings;
 import io.quorate.client.ErrorCode;
-import io.quorate.client.ErrorDetails;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateException;
 import java.util.List;
@@ -78,7 +77,7 @@ final class InFlightLimiter {
 
   private QuorateException limitReached() {
     return ErrorMapper.exception(
-        new ErrorDetails(
+        new Results.ErrorDetails(
             ErrorCode.OVERLOADED,
             Outcome.NOT_APPLIED,
             "the client's limit of %d calls or %d KiB in flight has been reached; wait for calls to complete, or raise max-in-flight"

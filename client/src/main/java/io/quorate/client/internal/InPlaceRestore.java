@@ -98,7 +98,7 @@ record InPlaceRestore(UnaryRpcClient unary, Duration timeout, RestorePoint backu
       return StatusDecoder.resync(
           unary.queryNode(node.address(), method, request, REQUEST_TIMEOUT));
     } catch (QuorateException failure) {
-      return new ResyncStatus(
+      return new AdminResults.ResyncStatus(
           ResyncStatus.State.FAILED, String.valueOf(failure.getMessage()), 0, 0);
     }
   }

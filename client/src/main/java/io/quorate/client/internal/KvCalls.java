@@ -8,7 +8,6 @@ import io.quorate.client.CountResult;
 import io.quorate.client.DeleteOptions;
 import io.quorate.client.DeleteRangeResult;
 import io.quorate.client.DeleteResult;
-import io.quorate.client.ErrorDetails;
 import io.quorate.client.GetResult;
 import io.quorate.client.MultiGetResult;
 import io.quorate.client.OpResult;
@@ -68,7 +67,7 @@ class KvCalls {
         .thenApply(
             written -> {
               var result = written.reply().getResult().getPut();
-              return new PutResult(
+              return new Results.PutResult(
                   result.getVersion(),
                   result.getCreateRevision(),
                   result.hasPrevious()
@@ -90,7 +89,7 @@ class KvCalls {
         .thenApply(
             written -> {
               var result = written.reply().getResult().getDelete();
-              return new DeleteResult(
+              return new Results.DeleteResult(
                   result.getDeleted(),
                   result.hasPrevious()
                       ? Optional.of(ProtoDecoder.keyValue(result.getPrevious()))
@@ -138,7 +137,7 @@ class KvCalls {
                   ? deleteRange(
                       callOptions, ProtoDecoder.bytes(result.getResume()), end, scope, deleted)
                   : CompletableFuture.completedFuture(
-                      new DeleteRangeResult(deleted, written.info()));
+                      new Results.DeleteRangeResult(deleted, written.info()));
             });
   }
 
@@ -149,7 +148,7 @@ class KvCalls {
   private static Throwable rangeFailure(long before, Throwable failure) {
     if (failure instanceof ConcernNotMetException unmet
         && unmet.result().orElse(null) instanceof OpResult.DeleteRange done) {
-      var all = new OpResult.DeleteRange(before + done.deleted(), done.more(), done.resume());
+      var all = new Results.DeleteRange(before + done.deleted(), done.more(), done.resume());
       return done.more()
           ? partiallyDeleted(all.deleted() + " keys", failure)
           : new ConcernNotMetException(
@@ -183,7 +182,7 @@ class KvCalls {
       return ClientContext.internalError(failure);
     }
     return new OutcomeUnknownException(
-        new ErrorDetails(
+        new Results.ErrorDetails(
             cause.code(),
             Outcome.UNKNOWN,
             progress + ": " + cause.getMessage(),
@@ -207,7 +206,7 @@ class KvCalls {
             written -> {
               context.replyListener.accept(written.reply());
               var result = written.reply().getResult().getTransaction();
-              return new TransactionResult(
+              return new Results.TransactionResult(
                   result.getSucceeded(),
                   result.getResultsList().stream().map(ProtoDecoder::result).toList(),
                   written.info());
@@ -264,13 +263,13 @@ class KvCalls {
     var resolved = reply.getResult().getResolve();
     var result = resolved.getResult();
     if (!resolved.getApplied()) {
-      return new OperationOutcome(
+      return new Results.OperationOutcome(
           id, Outcome.NOT_APPLIED, resolved.getIndex(), Optional.empty(), Optional.empty());
     }
     if (result.hasRejected()) {
       var error = ErrorMapper.error(result, reply.getNode());
       var failure =
-          new ErrorDetails(
+          new Results.ErrorDetails(
               ErrorMapper.code(error.getCode()),
               Outcome.NOT_APPLIED,
               error.getMessage(),
@@ -280,7 +279,7 @@ class KvCalls {
               List.of(),
               Optional.of(id),
               null);
-      return new OperationOutcome(
+      return new Results.OperationOutcome(
           id,
           Outcome.NOT_APPLIED,
           resolved.getIndex(),
@@ -288,7 +287,7 @@ class KvCalls {
           Optional.of(ErrorMapper.exception(failure, error)));
     }
     OpResult done = ProtoDecoder.result(result);
-    return new OperationOutcome(
+    return new Results.OperationOutcome(
         id, Outcome.APPLIED, resolved.getIndex(), Optional.of(done), Optional.empty());
   }
 
@@ -312,7 +311,7 @@ class KvCalls {
     return read(callOptions, ReadRequest.newBuilder().setGet(get), scope)
         .thenApply(
             reply ->
-                new GetResult(
+                new Results.GetResult(
                     ProtoDecoder.found(reply.getGet()), ProtoDecoder.header(reply.getHeader())));
   }
 
@@ -323,7 +322,7 @@ class KvCalls {
     return read(callOptions, ReadRequest.newBuilder().setMultiGet(get), scope)
         .thenApply(
             reply ->
-                new MultiGetResult(
+                new Results.MultiGetResult(
                     reply.getMultiGet().getResultsList().stream().map(ProtoDecoder::found).toList(),
                     ProtoDecoder.header(reply.getHeader())));
   }
@@ -337,7 +336,7 @@ class KvCalls {
     return rawPage(callOptions, ProtoEncoder.scan(options), page, scope)
         .thenApply(
             raw ->
-                new ScanPage(
+                new Results.ScanPage(
                     ProtoDecoder.keyValues(raw.found().getKvsList()), raw.next(), raw.header()));
   }
 
@@ -368,7 +367,8 @@ class KvCalls {
                 return count(callOptions, options, scope, next.get(), total);
               }
               next.ifPresent(token -> release(callOptions, request, token));
-              return CompletableFuture.completedFuture(new CountResult(total, raw.header()));
+              return CompletableFuture.completedFuture(
+                  new Results.CountResult(total, raw.header()));
             });
   }
 

@@ -207,7 +207,7 @@ final class LeaseRenewer implements LeaseKeepAlive {
   public Lease lease() {
     var current = lease;
     var remainingNanos = ended.isCompletedExceptionally() ? 0 : remainingNanos();
-    return new Lease(
+    return new Results.Lease(
         current.id(), current.ttl(), Duration.ofNanos(remainingNanos), System.nanoTime());
   }
 

@@ -2,7 +2,6 @@ package io.quorate.client.internal;
 
 import com.google.protobuf.ByteString;
 import io.quorate.client.ErrorCode;
-import io.quorate.client.ErrorDetails;
 import io.quorate.client.Lease;
 import io.quorate.client.NotFoundException;
 import io.quorate.client.Outcome;
@@ -78,7 +77,7 @@ final class LockAcquisition {
   /** An earlier request may have queued the lease, which then keeps its place until it expires. */
   private QuorateException withUnknownOutcome(QuorateException failure) {
     return ErrorMapper.exception(
-        new ErrorDetails(
+        new Results.ErrorDetails(
             failure.code(),
             Outcome.UNKNOWN,
             failure.details().message()

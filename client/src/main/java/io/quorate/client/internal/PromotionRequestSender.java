@@ -109,7 +109,7 @@ record PromotionRequestSender(UnaryRpcClient unary, Duration timeout) {
   }
 
   private static PromotionResult decode(PromotionReply reply) {
-    return new PromotionResult(
+    return new AdminResults.PromotionResult(
         reply.getFrom(),
         reply.getTo(),
         reply.getDone(),
@@ -124,15 +124,16 @@ record PromotionRequestSender(UnaryRpcClient unary, Duration timeout) {
   private static UncommittedWrites decode(io.quorate.proto.v1.UncommittedWrites pending) {
     var targets =
         pending.getTargetsList().stream()
-            .map(
+            .<UncommittedWrites.Target>map(
                 target ->
-                    new UncommittedWrites.Target(
+                    new AdminResults.Target(
                         ProtoDecoder.nonEmpty(target.getCollection()),
                         ProtoDecoder.bytes(target.getKey()),
                         target.hasEnd()
                             ? Optional.of(ProtoDecoder.bytes(target.getEnd()))
                             : Optional.empty()))
             .toList();
-    return new UncommittedWrites(pending.getOperations(), targets, pending.getTruncated());
+    return new AdminResults.UncommittedWrites(
+        pending.getOperations(), targets, pending.getTruncated());
   }
 }

@@ -32,7 +32,7 @@ final class ProtoDecoder {
   }
 
   static ConsistencyToken token(io.quorate.proto.v1.ConsistencyToken token) {
-    return new ConsistencyToken(
+    return new Results.ConsistencyToken(
         bytes(token.getGroup()),
         token.getEpoch(),
         token.getTerm(),
@@ -42,7 +42,7 @@ final class ProtoDecoder {
   }
 
   static KeyValue keyValue(io.quorate.proto.v1.KeyValue kv) {
-    return new KeyValue(
+    return new Results.KeyValue(
         bytes(kv.getKey()),
         bytes(kv.getValue()),
         kv.getVersion(),
@@ -61,7 +61,7 @@ final class ProtoDecoder {
   }
 
   static ResponseHeader header(io.quorate.proto.v1.ResponseHeader header) {
-    return new ResponseHeader(
+    return new Results.ResponseHeader(
         header.getNode(),
         header.getRole(),
         header.getEpoch(),
@@ -77,7 +77,7 @@ final class ProtoDecoder {
   }
 
   static WriteInfo writeInfo(WriteReply reply, OperationId operation) {
-    return new WriteInfo(
+    return new Results.WriteInfo(
         token(reply.getToken()),
         concern(reply.getConcern()),
         reply.getAcknowledgedByList(),
@@ -108,32 +108,32 @@ final class ProtoDecoder {
     return switch (result.getKindCase()) {
       case PUT -> {
         var put = result.getPut();
-        yield new OpResult.Put(
+        yield new Results.Put(
             put.getVersion(),
             put.getCreateRevision(),
             put.hasPrevious() ? Optional.of(keyValue(put.getPrevious())) : Optional.empty());
       }
       case DELETE -> {
         var delete = result.getDelete();
-        yield new OpResult.Delete(
+        yield new Results.Delete(
             delete.getDeleted(),
             delete.hasPrevious() ? Optional.of(keyValue(delete.getPrevious())) : Optional.empty());
       }
       case DELETE_RANGE -> {
         var range = result.getDeleteRange();
-        yield new OpResult.DeleteRange(
+        yield new Results.DeleteRange(
             range.getDeleted(), range.getMore(), bytes(range.getResume()));
       }
       case TRANSACTION -> {
         var transaction = result.getTransaction();
-        yield new OpResult.Transaction(
+        yield new Results.Transaction(
             transaction.getSucceeded(),
             transaction.getResultsList().stream().map(ProtoDecoder::result).toList());
       }
-      case GET -> new OpResult.Get(found(result.getGet()));
+      case GET -> new Results.Get(found(result.getGet()));
       case GET_RANGE -> {
         var range = result.getGetRange();
-        yield new OpResult.GetRange(
+        yield new Results.GetRange(
             keyValues(range.getKvsList()),
             range.getMore(),
             Math.max(range.getCount(), range.getKvsCount()));
@@ -143,23 +143,23 @@ final class ProtoDecoder {
         // This stored result may be old, so the lease's remaining time in it is out of date. Clear
         // that field.
         var recorded = lease(lease.toBuilder().clearRemainingMs().build(), System.nanoTime());
-        yield new OpResult.LeaseChange(recorded, lease.getKeysDeleted(), lease.getMore());
+        yield new Results.LeaseChange(recorded, lease.getKeysDeleted(), lease.getMore());
       }
       case COLLECTION ->
-          new OpResult.CollectionChange(
+          new Results.CollectionChange(
               DocumentCodec.collection(result.getCollection().getCollection()));
-      case PUT_DOCUMENTS -> new OpResult.PutDocuments(result.getPutDocuments().getVersionsList());
+      case PUT_DOCUMENTS -> new Results.PutDocuments(result.getPutDocuments().getVersionsList());
       case DELETE_DOCUMENTS ->
-          new OpResult.DeleteDocuments(
+          new Results.DeleteDocuments(
               result.getDeleteDocuments().getDeleted(), result.getDeleteDocuments().getRemaining());
       case UPDATE_DOCUMENTS ->
-          new OpResult.UpdateDocuments(result.getUpdateDocuments().getVersionsList());
-      case SESSION, RESOLVE, REJECTED, EMPTY, KIND_NOT_SET -> new OpResult.Done();
+          new Results.UpdateDocuments(result.getUpdateDocuments().getVersionsList());
+      case SESSION, RESOLVE, REJECTED, EMPTY, KIND_NOT_SET -> new Results.Done();
     };
   }
 
   static Lease lease(LeaseResult lease, long sentNanos) {
-    return new Lease(
+    return new Results.Lease(
         lease.getLeaseId(),
         Duration.ofMillis(lease.getTtlMs()),
         Duration.ofMillis(lease.getRemainingMs()),
@@ -167,8 +167,8 @@ final class ProtoDecoder {
   }
 
   static LeaseInfo leaseInfo(io.quorate.proto.v1.LeaseInfo lease, long sentNanos) {
-    return new LeaseInfo(
-        new Lease(
+    return new Results.LeaseInfo(
+        new Results.Lease(
             lease.getLeaseId(),
             Duration.ofMillis(lease.getTtlMs()),
             Duration.ofMillis(lease.getRemainingMs()),
@@ -177,7 +177,7 @@ final class ProtoDecoder {
   }
 
   static Topology.Node node(io.quorate.proto.v1.TopologyNode node) {
-    return new Topology.Node(
+    return new Results.Node(
         node.getName(),
         node.getAddress(),
         node.getVoter(),

@@ -265,7 +265,8 @@ final class RecordedKvCalls extends KvCalls implements AutoCloseable {
     return failure != null
             && ClientContext.unwrap(failure) instanceof ConcernNotMetException unmet
             && unmet.result().orElse(null) instanceof OpResult.Transaction done
-        ? new TransactionResult(done.succeeded(), done.results(), unmet.write().orElseThrow())
+        ? new Results.TransactionResult(
+            done.succeeded(), done.results(), unmet.write().orElseThrow())
         : null;
   }
 

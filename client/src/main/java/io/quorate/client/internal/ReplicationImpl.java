@@ -151,7 +151,7 @@ record ReplicationImpl(UnaryRpcClient unary, KvImpl kv, Duration timeout) implem
   }
 
   private static Rollback decode(String address, io.quorate.proto.v1.Rollback rollback) {
-    return new Rollback(
+    return new AdminResults.Rollback(
         rollback.getName(),
         rollback.getNode(),
         address,

@@ -365,7 +365,7 @@ final class RollbackReplay {
     var status = record.getLeaseId() == 0 ? ReplayStatus.READY : ReplayStatus.LEASED;
     return check(
         record,
-        new RolledBackKey(
+        new AdminResults.RolledBackKey(
             key,
             lostValue(record),
             current.map(KeyValue::value),
@@ -393,7 +393,8 @@ final class RollbackReplay {
     var status = exists ? ReplayStatus.READY : ReplayStatus.NO_COLLECTION;
     return check(
         record,
-        new RolledBackDocument(name, id, lostDocument(record), current, exists, status, ""),
+        new AdminResults.RolledBackDocument(
+            name, id, lostDocument(record), current, exists, status, ""),
         current.map(Document::revision).orElse(0L),
         /* expires= */ false);
   }
@@ -463,11 +464,11 @@ final class RollbackReplay {
 
   private static RolledBackRecord with(RolledBackRecord lost, ReplayStatus status, String error) {
     if (lost instanceof RolledBackKey key) {
-      return new RolledBackKey(
+      return new AdminResults.RolledBackKey(
           key.key(), key.rolledBack(), key.current(), key.leaseId(), key.ttl(), status, error);
     }
     var document = (RolledBackDocument) lost;
-    return new RolledBackDocument(
+    return new AdminResults.RolledBackDocument(
         document.collection(),
         document.id(),
         document.rolledBack(),

@@ -4,7 +4,6 @@ import io.quorate.client.CollectionInfo;
 import io.quorate.client.Document;
 import io.quorate.client.DocumentCursor;
 import io.quorate.client.ErrorCode;
-import io.quorate.client.ErrorDetails;
 import io.quorate.client.KeyValue;
 import io.quorate.client.Outcome;
 import io.quorate.client.PageExpiredException;
@@ -164,7 +163,7 @@ abstract class ScanCursorImpl<T> implements Iterable<T>, AutoCloseable {
 
   private static QuorateException snapshotLost(QuorateException failed) {
     return new PageExpiredException(
-        new ErrorDetails(
+        new Results.ErrorDetails(
             ErrorCode.PAGE_EXPIRED,
             Outcome.NOT_APPLIED,
             "the node that holds the scan's snapshot is unavailable; restart the scan: "

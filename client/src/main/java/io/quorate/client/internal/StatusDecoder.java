@@ -12,7 +12,6 @@ import io.quorate.client.NodeStatus;
 import io.quorate.client.ReplicaState;
 import io.quorate.client.ReplicationLag;
 import io.quorate.client.ReplicationMode;
-import io.quorate.client.ReplicationStats;
 import io.quorate.client.ReplicationStatus;
 import io.quorate.client.ResyncStatus;
 import io.quorate.client.ScrubReport;
@@ -36,7 +35,7 @@ public final class StatusDecoder {
 
   static ClusterStatus cluster(io.quorate.proto.v1.ClusterStatus status) {
     var nodes = status.getNodesList().stream().map(StatusDecoder::node).toList();
-    return new ClusterStatus(
+    return new AdminResults.ClusterStatus(
         status.getCluster(),
         status.getGroupId(),
         constant(status.getMode(), ClusterStatus.Mode.UNKNOWN),
@@ -44,7 +43,7 @@ public final class StatusDecoder {
         status.getTerm(),
         nonEmpty(status.getLeader()),
         status.getCommitIndex(),
-        new ClusterStatus.Health(
+        new AdminResults.Health(
             status.getWritable(),
             status.getHealthy(),
             nonEmpty(status.getReason()),
@@ -65,23 +64,23 @@ public final class StatusDecoder {
   }
 
   static MirrorStatus mirror(io.quorate.proto.v1.MirrorStatus mirror) {
-    return new MirrorStatus(
+    return new AdminResults.MirrorStatus(
         mirror.getName(),
         mirror.getNodeId(),
         mirror.getAddress(),
         nonEmpty(mirror.getHttp()),
         nonEmpty(mirror.getRegion()),
         nonEmpty(mirror.getUpstream())
-            .map(name -> new MirrorStatus.Upstream(name, mirror.getUpstreamId())),
+            .map(name -> new AdminResults.Upstream(name, mirror.getUpstreamId())),
         nonEmpty(mirror.getRepository()),
         constant(mirror.getState(), MirrorStatus.State.UNKNOWN),
         nonEmpty(mirror.getReason()),
-        new MirrorStatus.Position(
+        new AdminResults.Position(
             mirror.getTerm(),
             mirror.getAppliedIndex(),
             nonEmpty(mirror.getDigest()),
             instant(mirror.getLastEntryMs())),
-        new ReplicationLag(
+        new AdminResults.ReplicationLag(
             count(mirror.hasLagEntries(), mirror.getLagEntries()),
             OptionalLong.empty(),
             OptionalLong.empty(),
@@ -95,12 +94,12 @@ public final class StatusDecoder {
   }
 
   private static ClusterStatus.Unreplicated unreplicated(UnreplicatedWrites risk) {
-    return new ClusterStatus.Unreplicated(
+    return new AdminResults.Unreplicated(
         risk.getOperations(), risk.getBytes(), duration(true, risk.getAgeMs()));
   }
 
   private static ClusterStatus.WriteQuorum writeQuorum(ReplicationModeStatus quorum) {
-    return new ClusterStatus.WriteQuorum(
+    return new AdminResults.WriteQuorum(
         constant(quorum.getMode(), ReplicationMode.UNKNOWN),
         quorum.getSyncQuorum(),
         quorum.getMembers(),
@@ -110,12 +109,12 @@ public final class StatusDecoder {
   }
 
   private static ArchiveStatus archive(io.quorate.proto.v1.ArchiveStatus archive) {
-    return new ArchiveStatus(
+    return new AdminResults.ArchiveStatus(
         archive.getRepository(),
         nonEmpty(archive.getWriter()),
         archive.hasRecoveryPointMs()
             ? Optional.of(
-                new ArchiveStatus.RecoveryPoint(
+                new AdminResults.RecoveryPoint(
                     archive.getRecoveryPointIndex(),
                     Instant.ofEpochMilli(archive.getRecoveryPointMs()),
                     Duration.ofMillis(archive.getRecoveryPointAgeMs())))
@@ -128,7 +127,7 @@ public final class StatusDecoder {
   }
 
   private static ClusterStatus.Backup backup(BackupStatus backup) {
-    return new ClusterStatus.Backup(
+    return new AdminResults.Backup(
         backup.getRepository(),
         Duration.ofMillis(backup.getIntervalMs()),
         nonEmpty(backup.getLatestId()),
@@ -140,14 +139,14 @@ public final class StatusDecoder {
       io.quorate.proto.v1.ClusterStatus status, List<NodeStatus> nodes) {
     var summary = status.getSummary();
     var mode = status.hasReplication() ? status.getReplication().getMode() : status.getMode();
-    return new ReplicationStatus(
+    return new AdminResults.ReplicationStatus(
         constant(mode, ReplicationMode.UNKNOWN),
         nodes.stream().filter(node -> node.id().equals(summary.getPrimaryId())).findFirst(),
         nodes.stream().filter(node -> summary.getReplicaIdsList().contains(node.id())).toList(),
         summary.getConnectedReplicas(),
         summary.getUpToDate(),
         duration(summary.hasMaxLagMs(), summary.getMaxLagMs()),
-        new ReplicationStats(
+        new AdminResults.ReplicationStats(
             summary.getBytesSent(),
             summary.getBytesReceived(),
             instant(summary.getLastContactMs()),
@@ -160,17 +159,17 @@ public final class StatusDecoder {
   }
 
   private static NodeStatus.ElectionTimeout electionTimeout(ElectionTimeoutStatus timeout) {
-    return new NodeStatus.ElectionTimeout(
+    return new AdminResults.ElectionTimeout(
         Duration.ofMillis(timeout.getMinMs()),
         Duration.ofMillis(timeout.getMaxMs()),
         timeout.getReason());
   }
 
   static NodeStatus node(io.quorate.proto.v1.NodeStatus node) {
-    return new NodeStatus(
+    return new AdminResults.NodeStatus(
         node.getId(),
         node.getNodeId(),
-        new NodeStatus.Addresses(
+        new AdminResults.Addresses(
             node.getAddress(), nonEmpty(node.getRaft()), nonEmpty(node.getHttp())),
         nonEmpty(node.getRegion()),
         node.hasReadWeight() ? node.getReadWeight() : 1,
@@ -181,7 +180,7 @@ public final class StatusDecoder {
         constant(node.getState(), NodeStatus.State.UNKNOWN),
         node.getReachable(),
         nonEmpty(node.getReason()),
-        new NodeStatus.Raft(
+        new AdminResults.Raft(
             node.getTerm(),
             nonEmpty(node.getLeader()),
             node.getLeaderReady(),
@@ -192,21 +191,21 @@ public final class StatusDecoder {
             node.hasElectionTimeout()
                 ? Optional.of(electionTimeout(node.getElectionTimeout()))
                 : Optional.empty()),
-        new NodeStatus.Storage(
+        new AdminResults.Storage(
             node.getDurableIndex(),
             count(node.hasOperations(), node.getOperations()),
             count(node.hasKeys(), node.getKeys()),
             count(node.hasDataBytes(), node.getDataBytes()),
             nonEmpty(node.getDigest())
-                .map(root -> new NodeStatus.Digest(root, node.getDigestIndex())),
+                .map(root -> new AdminResults.Digest(root, node.getDigestIndex())),
             instant(node.getTimeMs())),
-        new NodeStatus.Progress(
+        new AdminResults.Progress(
             constant(node.getReplicaState(), ReplicaState.UNKNOWN),
             lag(node),
             duration(node.hasCatchUpMs(), node.getCatchUpMs()),
             instant(node.getLastContactMs()),
             !node.hasServesReads() || node.getServesReads()),
-        new NodeStatus.Traffic(
+        new AdminResults.Traffic(
             count(node.hasLogBytesSent(), node.getLogBytesSent()),
             node.getLogBytesReceived(),
             node.getBytesReceived(),
@@ -220,13 +219,13 @@ public final class StatusDecoder {
   }
 
   private static NodeStatus.Security security(SecurityStatus security) {
-    return new NodeStatus.Security(
+    return new AdminResults.Security(
         constant(security.getTlsMode(), NodeStatus.TlsMode.UNKNOWN),
         security.getAuthEnforced(),
         security.getCertificatesList().stream()
-            .map(
+            .<NodeStatus.Certificate>map(
                 certificate ->
-                    new NodeStatus.Certificate(
+                    new AdminResults.Certificate(
                         certificate.getPurpose(),
                         certificate.getSubject(),
                         certificate.getSerial(),
@@ -248,7 +247,7 @@ public final class StatusDecoder {
   }
 
   private static ReplicationLag lag(io.quorate.proto.v1.NodeStatus node) {
-    return new ReplicationLag(
+    return new AdminResults.ReplicationLag(
         count(node.hasLagEntries(), node.getLagEntries()),
         count(node.hasLagOperations(), node.getLagOperations()),
         count(node.hasLagBytes(), node.getLagBytes()),
@@ -256,7 +255,7 @@ public final class StatusDecoder {
   }
 
   static Election election(io.quorate.proto.v1.Election election) {
-    return new Election(
+    return new AdminResults.Election(
         Instant.ofEpochMilli(election.getTimeMs()),
         election.getTerm(),
         nonEmpty(election.getFrom()),
@@ -266,11 +265,11 @@ public final class StatusDecoder {
         nonEmpty(election.getKind()).map(kind -> constant(kind, Election.Kind.UNKNOWN)),
         election.getReported(),
         election.getVotes() > 0 ? OptionalInt.of(election.getVotes()) : OptionalInt.empty(),
-        new Election.Timing(
+        new AdminResults.Timing(
             duration(true, election.getDetectedMs()),
             duration(true, election.getElectedMs()),
             duration(true, election.getUnavailableMs())),
-        new Election.InFlight(
+        new AdminResults.InFlight(
             count(true, election.getInheritedEntries()),
             count(true, election.getUnknownEntries())));
   }
@@ -292,7 +291,7 @@ public final class StatusDecoder {
   }
 
   static ResyncStatus resync(io.quorate.proto.v1.ResyncReply reply) {
-    return new ResyncStatus(
+    return new AdminResults.ResyncStatus(
         reply.getState().isEmpty()
             ? ResyncStatus.State.NONE
             : ResyncStatus.State.valueOf(reply.getState().toUpperCase(Locale.ROOT)),
@@ -302,7 +301,7 @@ public final class StatusDecoder {
   }
 
   static ScrubReport scrub(io.quorate.proto.v1.ScrubReport report) {
-    return new ScrubReport(
+    return new AdminResults.ScrubReport(
         result(report.getResult()),
         report.getIndex(),
         report.getRecords(),
@@ -312,9 +311,9 @@ public final class StatusDecoder {
         report.getDifferencesList().stream().map(StatusDecoder::difference).toList(),
         report.getTruncated(),
         report.getNodesList().stream()
-            .map(
+            .<ScrubReport.Node>map(
                 node ->
-                    new ScrubReport.Node(node.getId(), result(node.getResult()), node.getReason()))
+                    new AdminResults.Node(node.getId(), result(node.getResult()), node.getReason()))
             .toList());
   }
 
@@ -325,7 +324,7 @@ public final class StatusDecoder {
   }
 
   private static ScrubReport.Difference difference(io.quorate.proto.v1.Difference difference) {
-    return new ScrubReport.Difference(
+    return new AdminResults.Difference(
         difference.getKind(),
         difference.getCollection(),
         ProtoDecoder.bytes(difference.getKey()),

@@ -12,7 +12,6 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.quorate.client.ErrorCode;
-import io.quorate.client.ErrorDetails;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateException;
 import io.quorate.proto.StatusDetails;
@@ -332,14 +331,14 @@ final class UnaryRpcClient {
       message += "; the operation may have been applied: " + CHECK_STATUS;
     }
     var failure =
-        new ErrorDetails(
+        new Results.ErrorDetails(
             code,
             outcome,
             message,
             isRetryable(error),
             retryAfter(error),
             Optional.of(error == null || error.getNode().isEmpty() ? node : error.getNode()),
-            attempts,
+            List.copyOf(attempts),
             Optional.empty(),
             failed);
     return ErrorMapper.exception(failure, error == null ? Error.getDefaultInstance() : error);

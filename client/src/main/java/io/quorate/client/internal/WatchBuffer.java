@@ -138,7 +138,7 @@ final class WatchBuffer {
     if (event.getType() == io.quorate.proto.v1.WatchEvent.Type.UNRECOGNIZED) {
       return null;
     }
-    return new WatchEvent(
+    return new Results.WatchEvent(
         WatchEvent.Type.valueOf(event.getType().name()),
         event.hasKv() ? Optional.of(ProtoDecoder.keyValue(event.getKv())) : Optional.empty(),
         event.hasPrevious()
@@ -154,7 +154,7 @@ final class WatchBuffer {
   }
 
   private static WatchEvent marker(WatchEvent.Type type, WatchResponse response) {
-    return new WatchEvent(
+    return new Results.WatchEvent(
         type,
         Optional.empty(),
         Optional.empty(),

@@ -30,13 +30,20 @@ public final class PrefixCache extends Recipe {
   /** A connected watch has an event every second. */
   private static final long STALE_NANOS = Duration.ofSeconds(3).toNanos();
 
-  /**
-   * Describes a change to one key. Immutable.
-   *
-   * @param before the previous record, or empty if the key was created
-   * @param after the new record, or empty if the key was deleted or has expired
-   */
-  public record Change(Bytes key, Optional<KeyValue> before, Optional<KeyValue> after) {}
+  /** Describes a change to one key. Immutable. */
+  public interface Change {
+    /** Returns the key. */
+    Bytes key();
+
+    /** Returns the previous record; empty if the key was created. */
+    Optional<KeyValue> before();
+
+    /** Returns the new record; empty if the key was deleted or has expired. */
+    Optional<KeyValue> after();
+  }
+
+  private record KeyChange(Bytes key, Optional<KeyValue> before, Optional<KeyValue> after)
+      implements Change {}
 
   /**
    * Receives the changes of a cache in order, on the cache's thread. The cache is not updated while
@@ -198,13 +205,13 @@ public final class PrefixCache extends Recipe {
       List<Change> changes, Bytes key, @Nullable KeyValue before, @Nullable KeyValue after) {
     if (before == null || after == null || before.createRevision() != after.createRevision()) {
       if (before != null) {
-        changes.add(new Change(key, Optional.of(before), Optional.empty()));
+        changes.add(new KeyChange(key, Optional.of(before), Optional.empty()));
       }
       if (after != null) {
-        changes.add(new Change(key, Optional.empty(), Optional.of(after)));
+        changes.add(new KeyChange(key, Optional.empty(), Optional.of(after)));
       }
     } else if (before.revision() != after.revision() || before.version() != after.version()) {
-      changes.add(new Change(key, Optional.of(before), Optional.of(after)));
+      changes.add(new KeyChange(key, Optional.of(before), Optional.of(after)));
     }
   }
 

@@ -28,7 +28,7 @@ class BatchSplitterTest {
           ErrorDetails.of(ErrorCode.TOO_LARGE, Outcome.NOT_APPLIED, "too large"));
     }
     applied.addAll(batch);
-    return new DeleteDocumentsResult(batch.size(), Optional.empty());
+    return new Results.DeleteDocumentsResult(batch.size(), Optional.empty());
   }
 
   @Test
@@ -56,7 +56,7 @@ class BatchSplitterTest {
         new CompletableFuture<DeleteDocumentsResult>() {
           @Override
           public boolean cancel(boolean mayInterrupt) {
-            complete(new DeleteDocumentsResult(1000, Optional.empty()));
+            complete(new Results.DeleteDocumentsResult(1000, Optional.empty()));
             return false;
           }
         };

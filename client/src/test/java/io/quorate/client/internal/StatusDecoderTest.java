@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.client.NodeStatus;
 import io.quorate.client.ReplicaState;
-import io.quorate.client.ReplicationLag;
 import io.quorate.client.ReplicationMode;
 import io.quorate.proto.v1.ClusterStatus;
 import java.time.Duration;
@@ -49,7 +48,7 @@ class StatusDecoderTest {
     assertEquals(NodeStatus.State.UNKNOWN, node.state());
     assertEquals(Optional.empty(), node.raft().leader());
     assertEquals(
-        new ReplicationLag(
+        new AdminResults.ReplicationLag(
             OptionalLong.empty(), OptionalLong.empty(), OptionalLong.of(94), Optional.empty()),
         node.progress().lag());
   }

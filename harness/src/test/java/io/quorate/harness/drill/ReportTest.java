@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.client.Election;
-import io.quorate.client.Rollback;
+import io.quorate.client.internal.AdminResults;
 import io.quorate.harness.drill.DrillReport.ClockReadingPair;
 import io.quorate.harness.drill.DrillReport.RollbackReplayResult;
 import io.quorate.json.Json;
@@ -47,7 +47,7 @@ class ReportTest {
             NOON.plusMillis(1_250),
             "process_exit",
             "<it> is gone",
-            new Election.Timing(
+            new AdminResults.Timing(
                 Optional.of(Duration.ofMillis(30)),
                 Optional.of(Duration.ofMillis(40)),
                 Optional.of(Duration.ofMillis(200))));
@@ -73,7 +73,8 @@ class ReportTest {
     history.read("d/r1", "lost", 2, 40, 50).read("d/r1", "a", 1, 1_400, 1_410);
     history.ok("d/r1", "b", 2, "n2", 1_420, 1_430);
     rolledBack.add(new WriteAudit.Put("d/r1", "lost"));
-    var rollback = new Rollback("r", "n1", "", 1, 2, 9, NOON, 1, 1, 0, 0, false, true, "");
+    var rollback =
+        new AdminResults.Rollback("r", "n1", "", 1, 2, 9, NOON, 1, 1, 0, 0, false, true, "");
     replays.add(new RollbackReplayResult(rollback, 0));
   }
 
@@ -215,8 +216,8 @@ class ReportTest {
 
   private static Election election(
       Instant time, String trigger, String cause, Election.Timing timing) {
-    var inFlight = new Election.InFlight(OptionalLong.empty(), OptionalLong.empty());
-    return new Election(
+    var inFlight = new AdminResults.InFlight(OptionalLong.empty(), OptionalLong.empty());
+    return new AdminResults.Election(
         time,
         7,
         Optional.of("n1"),
@@ -238,7 +239,7 @@ class ReportTest {
             NOON,
             "unknown",
             "not seen",
-            new Election.Timing(Optional.empty(), Optional.empty(), Optional.empty()));
+            new AdminResults.Timing(Optional.empty(), Optional.empty(), Optional.empty()));
     var report =
         new DrillReport(
             base.drill(),

@@ -6,6 +6,7 @@ import io.quorate.client.PromotionResult;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ReplicationLag;
 import io.quorate.client.UnsafeOperationException;
+import io.quorate.client.internal.AdminResults;
 import io.quorate.client.internal.StatusDecoder;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.concurrent.CloseableStack;
@@ -110,7 +111,7 @@ public final class EmbeddedNode implements AutoCloseable {
               .orElseThrow(() -> refusal)
               .name();
       String message = primary + " is already the primary";
-      return new PromotionResult(
+      return new AdminResults.PromotionResult(
           primary,
           primary,
           true,
