@@ -120,8 +120,7 @@ class LargestRequestsIT {
         "indexed",
         () -> {
           var documents = cluster.client().collection("c");
-          documents.create(
-              new CollectionOptions(0, DistanceMetric.COSINE, List.of("f0"), List.of()));
+          documents.create(CollectionOptions.documents().withIndexes("f0"));
           String groups = join(256, Integer::toString);
           IntFunction<String> document =
               i -> "{\"id\":\"%s\",\"metadata\":{\"f0\":[%s]}}".formatted(id(i), groups);
@@ -178,7 +177,7 @@ class LargestRequestsIT {
         () -> {
           var documents = cluster.client().collection("c");
           documents.create(
-              new CollectionOptions(4096, DistanceMetric.DOT, List.of(), List.of("text")));
+              CollectionOptions.vectors(4096, DistanceMetric.DOT).withTextFields("text"));
           Fields nulls = lists(99, 1000, _ -> Value.newBuilder());
           grpc("put of 2 MiB of nulls", TOO_LARGE, write(put(0, 10, nulls)));
           grpc("put of long lists", OK, write(put(0, 1, nulls)));

@@ -345,7 +345,7 @@ class WatchIT {
         if (value != null) written.add(key);
       }
       try {
-        var result = kv.transaction(new Transaction(List.of(), operations, List.of()));
+        var result = kv.transaction(Transaction.when().then(operations.toArray(Op[]::new)));
         history.commit(changes, Outcome.OK, result.revision());
         existing.addAll(written);
         acknowledged.addAndGet(size);

@@ -1,54 +1,32 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.DocumentCodec;
+import io.quorate.client.internal.Ranges;
+import io.quorate.client.internal.WrappedValue;
+import io.quorate.proto.v1.AlterCollection;
 import java.util.List;
-import java.util.Optional;
-import java.util.OptionalInt;
 
-/**
- * Specifies how to {@linkplain DocumentCollection#alter alter} a collection. Immutable.
- *
- * @param addIndexes the metadata fields to index; those that already have an index are ignored
- * @param dropIndexes the metadata fields whose indexes are dropped
- * @param embedder the new embedder, if any
- * @param removeEmbedder whether to remove the embedder
- * @param candidates the new {@link CollectionOptions#candidates}, if any
- * @param quantization the new quantization setting, if any
- */
-public record CollectionChanges(
-    List<String> addIndexes,
-    List<String> dropIndexes,
-    Optional<EmbedderConfig> embedder,
-    boolean removeEmbedder,
-    OptionalInt candidates,
-    Optional<Quantization> quantization) {
+/** Specifies how to {@linkplain DocumentCollection#alter alter} a collection. Immutable. */
+public final class CollectionChanges extends WrappedValue {
   /** No changes. Add at least one with the {@code with} methods. */
-  public static final CollectionChanges NONE =
-      new CollectionChanges(
-          List.of(), List.of(), Optional.empty(), false, OptionalInt.empty(), Optional.empty());
+  public static final CollectionChanges NONE = new CollectionChanges(AlterCollection.newBuilder());
 
-  /**
-   * Validates the changes, and copies the lists.
-   *
-   * @throws IllegalArgumentException if the embedder is both set and removed, or candidates is
-   *     negative
-   */
-  public CollectionChanges {
-    if (embedder.isPresent() && removeEmbedder) {
-      throw new IllegalArgumentException("the embedder cannot be both set and removed");
-    }
-    candidates.ifPresent(CollectionOptions::checkCandidates);
-    addIndexes = List.copyOf(addIndexes);
-    dropIndexes = List.copyOf(dropIndexes);
+  private CollectionChanges(AlterCollection.Builder message) {
+    super(message.build());
+  }
+
+  private AlterCollection message() {
+    return (AlterCollection) content;
   }
 
   /**
-   * Returns a copy that adds indexes.
+   * Returns a copy that adds indexes. Fields that already have an index are ignored.
    *
    * @param fields the field names or dotted paths, which replace any set earlier
    */
   public CollectionChanges withAddedIndexes(String... fields) {
     return new CollectionChanges(
-        List.of(fields), dropIndexes, embedder, removeEmbedder, candidates, quantization);
+        message().toBuilder().clearAddIndexes().addAllAddIndexes(List.of(fields)));
   }
 
   /**
@@ -58,30 +36,29 @@ public record CollectionChanges(
    */
   public CollectionChanges withDroppedIndexes(String... fields) {
     return new CollectionChanges(
-        addIndexes, List.of(fields), embedder, removeEmbedder, candidates, quantization);
+        message().toBuilder().clearDropIndexes().addAllDropIndexes(List.of(fields)));
   }
 
   /** Returns a copy that sets the embedder. Stored vectors are not recomputed. */
   public CollectionChanges withEmbedder(EmbedderConfig config) {
-    return new CollectionChanges(
-        addIndexes, dropIndexes, Optional.of(config), false, candidates, quantization);
+    return new CollectionChanges(message().toBuilder().setEmbedder(config.message()));
   }
 
   /** {@return a copy that removes the embedder} */
   public CollectionChanges withoutEmbedder() {
     return new CollectionChanges(
-        addIndexes, dropIndexes, Optional.empty(), true, candidates, quantization);
+        message().toBuilder().setEmbedder(io.quorate.proto.v1.EmbedderConfig.getDefaultInstance()));
   }
 
   /**
    * Returns a copy that sets the default for {@link SearchOptions#withCandidates}.
    *
-   * @param count at most 10,000, or 0 to let the server choose
-   * @throws IllegalArgumentException if the count is negative
+   * @param candidates at most 10,000, or 0 to let the server choose
+   * @throws IllegalArgumentException if the number is out of range
    */
-  public CollectionChanges withCandidates(int count) {
+  public CollectionChanges withCandidates(int candidates) {
     return new CollectionChanges(
-        addIndexes, dropIndexes, embedder, removeEmbedder, OptionalInt.of(count), quantization);
+        message().toBuilder().setCandidates(Ranges.candidates(candidates)));
   }
 
   /**
@@ -90,6 +67,6 @@ public record CollectionChanges(
    */
   public CollectionChanges withQuantization(Quantization setting) {
     return new CollectionChanges(
-        addIndexes, dropIndexes, embedder, removeEmbedder, candidates, Optional.of(setting));
+        message().toBuilder().setQuantization(DocumentCodec.quantization(setting)));
   }
 }

@@ -1,89 +1,49 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.DocumentCodec;
+import io.quorate.client.internal.Ranges;
+import io.quorate.client.internal.WrappedValue;
+import io.quorate.proto.v1.Collection;
 import java.util.List;
 import java.util.Optional;
 
 /**
  * Specifies how to create a collection. The dimension, the metric, the text fields and their
  * language cannot be {@linkplain DocumentCollection#alter changed} later. Immutable.
- *
- * @param dimension the vector dimension, 1 to 4,096; 0 if the documents have no vectors
- * @param metric the distance metric for vector search
- * @param indexes the metadata fields to index for filtering, at most 16
- * @param textFields the metadata fields to index for full-text search, at most 16
- * @param language the {@linkplain #withLanguage language} of the text fields, if any
- * @param embedder the service with which the cluster computes vectors from text, if any
- * @param candidates the default of {@link SearchOptions#candidates}, at most 10,000; 0 lets the
- *     server choose
- * @param quantization whether the vector index may use quantized vectors
  */
-public record CollectionOptions(
-    int dimension,
-    DistanceMetric metric,
-    List<String> indexes,
-    List<String> textFields,
-    Optional<String> language,
-    Optional<EmbedderConfig> embedder,
-    int candidates,
-    Quantization quantization) {
-  /**
-   * Creates options, copying the lists.
-   *
-   * @param dimension the vector dimension, 1 to 4,096
-   * @throws IllegalArgumentException if the dimension or candidates is negative
-   */
-  public CollectionOptions {
-    if (dimension < 0) {
-      throw new IllegalArgumentException(
-          "dimension must be between 0 and 4096; found " + dimension);
-    }
-    checkCandidates(candidates);
-    indexes = List.copyOf(indexes);
-    textFields = List.copyOf(textFields);
-    language = language.filter(name -> !name.isEmpty());
+public final class CollectionOptions extends WrappedValue {
+
+  private CollectionOptions(Collection.Builder message) {
+    super(message.build());
   }
 
-  /**
-   * Creates options without a language or an embedder, and with the default search settings.
-   *
-   * @param dimension the vector dimension, 1 to 4,096
-   * @throws IllegalArgumentException if the dimension is negative
-   */
-  public CollectionOptions(
-      int dimension, DistanceMetric metric, List<String> indexes, List<String> textFields) {
-    this(
-        dimension,
-        metric,
-        indexes,
-        textFields,
-        Optional.empty(),
-        Optional.empty(),
-        0,
-        Quantization.AUTO);
+  private Collection message() {
+    return (Collection) content;
   }
 
-  static void checkCandidates(int candidates) {
-    if (candidates < 0) {
-      throw new IllegalArgumentException(
-          "candidates must be between 0 and 10000; found " + candidates);
-    }
+  @Override
+  protected WrappedValue wrap(Object message) {
+    return new CollectionOptions(((Collection) message).toBuilder());
   }
 
   /** {@return options for a collection whose documents have no vectors} */
   public static CollectionOptions documents() {
-    return new CollectionOptions(0, DistanceMetric.COSINE, List.of(), List.of());
+    return vectors(0, DistanceMetric.COSINE);
   }
 
   /**
    * Returns options for a collection in which each document may have a vector.
    *
-   * @param dimension the vector dimension, 1 to 4,096
+   * @param dimension the vector dimension, 1 to 4,096; 0 if the documents have no vectors
    * @param metric the distance metric for vector search
    * @return options without indexes or text fields
-   * @throws IllegalArgumentException if the dimension is negative
+   * @throws IllegalArgumentException if the dimension is out of range
    */
   public static CollectionOptions vectors(int dimension, DistanceMetric metric) {
-    return new CollectionOptions(dimension, metric, List.of(), List.of());
+    return new CollectionOptions(
+        Collection.newBuilder()
+            .setDimension(Ranges.between("dimension", dimension, 0, Ranges.MAX_DIMENSION))
+            .setMetric(io.quorate.proto.v1.DistanceMetric.valueOf(metric.name())));
   }
 
   /**
@@ -94,14 +54,7 @@ public record CollectionOptions(
    */
   public CollectionOptions withIndexes(String... fields) {
     return new CollectionOptions(
-        dimension,
-        metric,
-        List.of(fields),
-        textFields,
-        language,
-        embedder,
-        candidates,
-        quantization);
+        message().toBuilder().clearIndexes().addAllIndexes(List.of(fields)));
   }
 
   /**
@@ -112,7 +65,7 @@ public record CollectionOptions(
    */
   public CollectionOptions withTextFields(String... fields) {
     return new CollectionOptions(
-        dimension, metric, indexes, List.of(fields), language, embedder, candidates, quantization);
+        message().toBuilder().clearTextFields().addAllTextFields(List.of(fields)));
   }
 
   /**
@@ -123,15 +76,7 @@ public record CollectionOptions(
    *     collection fails with an {@link InvalidArgumentException} that lists the languages
    */
   public CollectionOptions withLanguage(String name) {
-    return new CollectionOptions(
-        dimension,
-        metric,
-        indexes,
-        textFields,
-        Optional.of(name),
-        embedder,
-        candidates,
-        quantization);
+    return new CollectionOptions(message().toBuilder().setLanguage(name));
   }
 
   /**
@@ -142,31 +87,72 @@ public record CollectionOptions(
    * @param config the embedder, whose vectors must have the collection's dimension
    */
   public CollectionOptions withEmbedder(EmbedderConfig config) {
-    return new CollectionOptions(
-        dimension,
-        metric,
-        indexes,
-        textFields,
-        language,
-        Optional.of(config),
-        candidates,
-        quantization);
+    return new CollectionOptions(message().toBuilder().setEmbedder(config.message()));
   }
 
   /**
    * Returns a copy with a default for {@link SearchOptions#withCandidates}.
    *
-   * @param count at most 10,000, or 0 to let the server choose
-   * @throws IllegalArgumentException if the count is negative
+   * @param candidates at most 10,000, or 0 to let the server choose
+   * @throws IllegalArgumentException if the number is out of range
    */
-  public CollectionOptions withCandidates(int count) {
+  public CollectionOptions withCandidates(int candidates) {
     return new CollectionOptions(
-        dimension, metric, indexes, textFields, language, embedder, count, quantization);
+        message().toBuilder().setCandidates(Ranges.candidates(candidates)));
   }
 
   /** Returns a copy with the given quantization setting. The default is {@code AUTO}. */
   public CollectionOptions withQuantization(Quantization setting) {
     return new CollectionOptions(
-        dimension, metric, indexes, textFields, language, embedder, candidates, setting);
+        message().toBuilder().setQuantization(DocumentCodec.quantization(setting)));
+  }
+
+  /** Returns the vector dimension; 0 if the documents have no vectors. */
+  public int dimension() {
+    return message().getDimension();
+  }
+
+  /** Returns the distance metric for vector search. */
+  public DistanceMetric metric() {
+    return switch (message().getMetric()) {
+      case DOT -> DistanceMetric.DOT;
+      case EUCLIDEAN -> DistanceMetric.EUCLIDEAN;
+      case COSINE, UNRECOGNIZED -> DistanceMetric.COSINE;
+    };
+  }
+
+  /** Returns the metadata fields that are indexed for filtering. */
+  public List<String> indexes() {
+    return message().getIndexesList();
+  }
+
+  /** Returns the metadata fields that are indexed for full-text search. */
+  public List<String> textFields() {
+    return message().getTextFieldsList();
+  }
+
+  /** Returns the language of the text fields, if any. */
+  public Optional<String> language() {
+    return Optional.of(message().getLanguage()).filter(name -> !name.isEmpty());
+  }
+
+  /** Returns the service with which the cluster computes vectors from text, if any. */
+  public Optional<EmbedderConfig> embedder() {
+    return message().hasEmbedder()
+        ? Optional.of(new EmbedderConfig(message().getEmbedder().toBuilder()))
+        : Optional.empty();
+  }
+
+  /** Returns the default for {@link SearchOptions#withCandidates}; 0 lets the server choose. */
+  public int candidates() {
+    return message().getCandidates();
+  }
+
+  /** Returns whether the vector index may use quantized vectors. */
+  public Quantization quantization() {
+    return switch (message().getQuantization()) {
+      case QUANTIZATION_OFF -> Quantization.OFF;
+      case QUANTIZATION_AUTO, UNRECOGNIZED -> Quantization.AUTO;
+    };
   }
 }

@@ -1,7 +1,12 @@
 package io.quorate.client;
 
-import java.util.Optional;
-import java.util.function.LongFunction;
+import static io.quorate.client.internal.ProtoEncoder.bytes;
+
+import io.quorate.client.internal.Ranges;
+import io.quorate.client.internal.WrappedValue;
+import io.quorate.proto.v1.Compare.TargetCase;
+import io.quorate.proto.v1.DocumentCompare;
+import io.quorate.proto.v1.Relation;
 
 /**
  * Specifies a condition on a key, a range of keys or a document in a {@link Transaction}.
@@ -13,34 +18,25 @@ import java.util.function.LongFunction;
  * <pre>{@code
  * Transaction.when(Compare.revision("stock").equalTo(41), Compare.absent("order/17"))
  * }</pre>
- *
- * @param collection the collection of the document, or an empty string for a condition on a key
- * @param key the key, or the document ID in UTF-8
- * @param relation the comparison operator
- * @param operand the attribute to compare and the value to compare it with
- * @param end for a range that starts at the key, its exclusive end; empty bytes mean no upper bound
  */
-public record Compare(
-    String collection, Bytes key, Relation relation, Operand operand, Optional<Bytes> end) {
-  /**
-   * Validates the condition.
-   *
-   * @throws IllegalArgumentException if it has both a collection and an end
-   */
-  public Compare {
-    if (end.isPresent() && !collection.isEmpty()) {
-      throw new IllegalArgumentException("a comparison cannot apply to a range of documents");
-    }
+public final class Compare extends WrappedValue {
+
+  private Compare(io.quorate.proto.v1.Compare.Builder message) {
+    super(message.build());
   }
 
-  /** Creates a condition on one key or document. */
-  public Compare(String collection, Bytes key, Relation relation, Operand operand) {
-    this(collection, key, relation, operand, Optional.empty());
+  io.quorate.proto.v1.Compare message() {
+    return (io.quorate.proto.v1.Compare) content;
   }
 
-  /** Creates a condition on a key. */
-  public Compare(Bytes key, Relation relation, Operand operand) {
-    this("", key, relation, operand);
+  private static io.quorate.proto.v1.Compare.Builder on(Bytes key, Relation relation) {
+    return io.quorate.proto.v1.Compare.newBuilder().setKey(bytes(key)).setRelation(relation);
+  }
+
+  /** Applies a comparison to a document, or to a key if the collection is empty. */
+  private static Compare in(String collection, io.quorate.proto.v1.Compare.Builder compare) {
+    var document = DocumentCompare.newBuilder().setCollection(collection).setCompare(compare);
+    return new Compare(collection.isEmpty() ? compare : compare.clear().setDocument(document));
   }
 
   /**
@@ -51,7 +47,7 @@ public record Compare(
    * @throws IllegalArgumentException if this is a condition on a document
    */
   public Compare withPrefix() {
-    return withRangeEnd(key.prefixEnd());
+    return withRangeEnd(Bytes.of(message().getKey().toByteArray()).prefixEnd());
   }
 
   /**
@@ -62,69 +58,15 @@ public record Compare(
    * @throws IllegalArgumentException if this is a condition on a document
    */
   public Compare withRangeEnd(Bytes rangeEnd) {
-    return new Compare(collection, key, relation, operand, Optional.of(rangeEnd));
+    if (message().hasDocument()) {
+      throw new IllegalArgumentException("a comparison cannot apply to a range of documents");
+    }
+    return new Compare(message().toBuilder().setEnd(bytes(rangeEnd)));
   }
 
   /** Returns a copy like {@link #withRangeEnd(Bytes)}, with a string as the end. */
   public Compare withRangeEnd(String rangeEnd) {
     return withRangeEnd(Bytes.utf8(rangeEnd));
-  }
-
-  /** Specifies how the stored attribute must relate to the operand. */
-  public enum Relation {
-    /** The attribute equals the operand. */
-    EQUAL,
-    /** The attribute differs from the operand. */
-    NOT_EQUAL,
-    /** The attribute is less than the operand. */
-    LESS,
-    /** The attribute is greater than the operand. */
-    GREATER
-  }
-
-  /** Selects the attribute to compare, and holds the value to compare it with. Immutable. */
-  public sealed interface Operand {
-    /**
-     * Compares the revision of the last write.
-     *
-     * @param revision the revision to compare with; an absent key has revision 0
-     */
-    record Revision(long revision) implements Operand {}
-
-    /**
-     * Compares the revision of the write that created the key or document.
-     *
-     * @param revision the revision to compare with; an absent key has create revision 0
-     */
-    record CreateRevision(long revision) implements Operand {}
-
-    /**
-     * Compares the version.
-     *
-     * @param version the version to compare with; an absent key has version 0
-     */
-    record Version(long version) implements Operand {}
-
-    /**
-     * Compares the ID of the lease that the key is attached to.
-     *
-     * @param id the lease ID to compare with; 0 means no lease
-     */
-    record LeaseId(long id) implements Operand {}
-
-    /**
-     * Compares the key's value. The comparison fails if the key is absent.
-     *
-     * @param value the value to compare with
-     */
-    record Value(Bytes value) implements Operand {}
-
-    /**
-     * Compares whether the key or document exists.
-     *
-     * @param exists true for present, false for absent
-     */
-    record Exists(boolean exists) implements Operand {}
   }
 
   /** Starts a condition on the revision of the last write to a string key. */
@@ -134,12 +76,12 @@ public record Compare(
 
   /** Starts a condition on the revision of the last write to a key. */
   public static OfNumber revision(Bytes key) {
-    return new OfNumber(key, Operand.Revision::new);
+    return new OfNumber("", key, TargetCase.REVISION);
   }
 
   /** Starts a condition on the revision of the last write to a document. */
   public static OfNumber revision(String collection, String id) {
-    return new OfNumber(collection, Bytes.utf8(id), Operand.Revision::new);
+    return new OfNumber(collection, Bytes.utf8(id), TargetCase.REVISION);
   }
 
   /** Starts a condition on the revision of the write that created a string key. */
@@ -149,12 +91,12 @@ public record Compare(
 
   /** Starts a condition on the revision of the write that created a key. */
   public static OfNumber createRevision(Bytes key) {
-    return new OfNumber(key, Operand.CreateRevision::new);
+    return new OfNumber("", key, TargetCase.CREATE_REVISION);
   }
 
   /** Starts a condition on the revision of the write that created a document. */
   public static OfNumber createRevision(String collection, String id) {
-    return new OfNumber(collection, Bytes.utf8(id), Operand.CreateRevision::new);
+    return new OfNumber(collection, Bytes.utf8(id), TargetCase.CREATE_REVISION);
   }
 
   /** Starts a condition on the version of a string key. */
@@ -164,12 +106,12 @@ public record Compare(
 
   /** Starts a condition on the version of a key. */
   public static OfNumber version(Bytes key) {
-    return new OfNumber(key, Operand.Version::new);
+    return new OfNumber("", key, TargetCase.VERSION);
   }
 
   /** Starts a condition on the version of a document. */
   public static OfNumber version(String collection, String id) {
-    return new OfNumber(collection, Bytes.utf8(id), Operand.Version::new);
+    return new OfNumber(collection, Bytes.utf8(id), TargetCase.VERSION);
   }
 
   /** Starts a condition on the lease ID of a string key, which is 0 without a lease. */
@@ -179,7 +121,7 @@ public record Compare(
 
   /** Starts a condition on the lease ID of a key, which is 0 without a lease. */
   public static OfNumber leaseId(Bytes key) {
-    return new OfNumber(key, Operand.LeaseId::new);
+    return new OfNumber("", key, TargetCase.LEASE_ID);
   }
 
   /** Starts a condition on the value of a string key. The condition fails if the key is absent. */
@@ -199,17 +141,17 @@ public record Compare(
 
   /** Requires that a key exists. */
   public static Compare exists(Bytes key) {
-    return new Compare(key, Relation.EQUAL, new Operand.Exists(true));
+    return new Compare(on(key, Relation.EQUAL).setExists(true));
   }
 
   /** Requires that a document exists. */
   public static Compare exists(String collection, String id) {
-    return new Compare(collection, Bytes.utf8(id), Relation.EQUAL, new Operand.Exists(true));
+    return in(collection, on(Bytes.utf8(id), Relation.EQUAL).setExists(true));
   }
 
   /** Requires that a document does not exist. */
   public static Compare absent(String collection, String id) {
-    return new Compare(collection, Bytes.utf8(id), Relation.EQUAL, new Operand.Exists(false));
+    return in(collection, on(Bytes.utf8(id), Relation.EQUAL).setExists(false));
   }
 
   /** Requires that a string key does not exist. */
@@ -219,59 +161,68 @@ public record Compare(
 
   /** Requires that a key does not exist. */
   public static Compare absent(Bytes key) {
-    return new Compare(key, Relation.EQUAL, new Operand.Exists(false));
+    return new Compare(on(key, Relation.EQUAL).setExists(false));
   }
 
-  /** Completes a condition on a revision, a version, a log index or a lease ID. Immutable. */
+  /** Completes a condition on a revision, a version or a lease ID. Immutable. */
   public static final class OfNumber {
     private final String collection;
     private final Bytes key;
-    private final LongFunction<Operand> operand;
+    private final TargetCase target;
 
-    private OfNumber(Bytes key, LongFunction<Operand> operand) {
-      this("", key, operand);
-    }
-
-    private OfNumber(String collection, Bytes key, LongFunction<Operand> operand) {
+    private OfNumber(String collection, Bytes key, TargetCase target) {
       this.collection = collection;
       this.key = key;
-      this.operand = operand;
+      this.target = target;
     }
 
     /**
      * Requires that the attribute equals a number.
      *
-     * @param number the number to compare with; must not be negative
+     * @param number the number to compare with; only a lease ID may be negative
      */
     public Compare equalTo(long number) {
-      return new Compare(collection, key, Relation.EQUAL, operand.apply(number));
+      return compare(Relation.EQUAL, number);
     }
 
     /**
      * Requires that the attribute differs from a number.
      *
-     * @param number the number to compare with; must not be negative
+     * @param number the number to compare with; only a lease ID may be negative
      */
     public Compare notEqualTo(long number) {
-      return new Compare(collection, key, Relation.NOT_EQUAL, operand.apply(number));
+      return compare(Relation.NOT_EQUAL, number);
     }
 
     /**
      * Requires that the attribute is less than a number.
      *
-     * @param number the number to compare with; must not be negative
+     * @param number the number to compare with; only a lease ID may be negative
      */
     public Compare lessThan(long number) {
-      return new Compare(collection, key, Relation.LESS, operand.apply(number));
+      return compare(Relation.LESS, number);
     }
 
     /**
      * Requires that the attribute is greater than a number.
      *
-     * @param number the number to compare with; must not be negative
+     * @param number the number to compare with; only a lease ID may be negative
      */
     public Compare greaterThan(long number) {
-      return new Compare(collection, key, Relation.GREATER, operand.apply(number));
+      return compare(Relation.GREATER, number);
+    }
+
+    private Compare compare(Relation relation, long number) {
+      var compare = on(key, relation);
+      return in(
+          collection,
+          switch (target) {
+            case REVISION -> compare.setRevision(Ranges.atLeast("revision", number, 0));
+            case CREATE_REVISION ->
+                compare.setCreateRevision(Ranges.atLeast("revision", number, 0));
+            case VERSION -> compare.setVersion(Ranges.atLeast("version", number, 0));
+            default -> compare.setLeaseId(number);
+          });
     }
   }
 
@@ -322,7 +273,7 @@ public record Compare(
     }
 
     private Compare compare(Relation relation, Bytes value) {
-      return new Compare(key, relation, new Operand.Value(value));
+      return new Compare(on(key, relation).setValue(bytes(value)));
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.DurationText;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;

@@ -1,13 +1,33 @@
 package io.quorate.client;
 
-/**
- * Specifies the options of a delete. Start from {@link #defaults}. Immutable.
- *
- * @param precondition the condition that the key must meet
- * @param returnPrevious whether the result includes the deleted record
- */
-public record DeleteOptions(Precondition precondition, boolean returnPrevious) {
-  private static final DeleteOptions DEFAULTS = new DeleteOptions(Precondition.NONE, false);
+import static io.quorate.client.internal.Ranges.atLeast;
+
+import io.quorate.client.internal.WrappedValue;
+import io.quorate.proto.v1.Delete;
+import io.quorate.proto.v1.Precondition;
+
+/** Specifies the options of a delete. Start from {@link #defaults}. Immutable. */
+public final class DeleteOptions extends WrappedValue {
+  private static final DeleteOptions DEFAULTS = new DeleteOptions(Delete.newBuilder());
+
+  private DeleteOptions(Delete.Builder message) {
+    super(message.build());
+  }
+
+  Delete message() {
+    return (Delete) content;
+  }
+
+  private Precondition.Builder condition() {
+    return message().getPrecondition().toBuilder();
+  }
+
+  private DeleteOptions with(Precondition.Builder condition) {
+    var delete = message().toBuilder().setPrecondition(condition);
+    // The server rejects an empty precondition.
+    return new DeleteOptions(
+        delete.getPrecondition().getSerializedSize() == 0 ? delete.clearPrecondition() : delete);
+  }
 
   /** {@return options for an unconditional delete that does not return the deleted record} */
   public static DeleteOptions defaults() {
@@ -22,7 +42,7 @@ public record DeleteOptions(Precondition precondition, boolean returnPrevious) {
    * @param current the key's record, as returned by an earlier read
    */
   public DeleteOptions ifUnchanged(KeyValue current) {
-    return new DeleteOptions(precondition.unchanged(current), returnPrevious);
+    return with(PutOptions.unchanged(condition(), current));
   }
 
   /**
@@ -34,7 +54,7 @@ public record DeleteOptions(Precondition precondition, boolean returnPrevious) {
    * @throws IllegalArgumentException if the revision is less than 1
    */
   public DeleteOptions ifRevision(long revision) {
-    return new DeleteOptions(precondition.withRevision(revision), returnPrevious);
+    return with(condition().setRevision(atLeast("revision", revision, 1)));
   }
 
   /**
@@ -44,12 +64,7 @@ public record DeleteOptions(Precondition precondition, boolean returnPrevious) {
    * @throws IllegalArgumentException if the version is less than 1
    */
   public DeleteOptions ifVersion(long version) {
-    if (version < 1) {
-      throw new IllegalArgumentException("version must be at least 1; found " + version);
-    }
-    return new DeleteOptions(
-        new Precondition(false, version, precondition.createRevision(), precondition.revision()),
-        returnPrevious);
+    return with(condition().setVersion(atLeast("version", version, 1)));
   }
 
   /**
@@ -60,13 +75,11 @@ public record DeleteOptions(Precondition precondition, boolean returnPrevious) {
    * @throws IllegalArgumentException if the revision is negative
    */
   public DeleteOptions ifCreateRevision(long revision) {
-    return new DeleteOptions(
-        new Precondition(false, precondition.version(), revision, precondition.revision()),
-        returnPrevious);
+    return with(condition().setCreateRevision(atLeast("revision", revision, 0)));
   }
 
   /** {@return a copy that requests the deleted record in the result} */
   public DeleteOptions withPrevious() {
-    return new DeleteOptions(precondition, true);
+    return new DeleteOptions(message().toBuilder().setReturnPrevious(true));
   }
 }

@@ -1,5 +1,6 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.MetadataValues;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Map;

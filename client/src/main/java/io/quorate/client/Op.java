@@ -1,252 +1,34 @@
 package io.quorate.client;
 
+import static io.quorate.client.internal.ProtoEncoder.bytes;
+
+import io.quorate.client.internal.DocumentCodec;
+import io.quorate.client.internal.ProtoEncoder;
+import io.quorate.client.internal.Ranges;
+import io.quorate.client.internal.WrappedValue;
 import io.quorate.proto.OperationInfo;
+import io.quorate.proto.v1.DeleteDocuments;
+import io.quorate.proto.v1.Get;
+import io.quorate.proto.v1.GetRange;
+import io.quorate.proto.v1.Operation;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Specifies one operation of a {@link Transaction}. Create operations with the static factory
  * methods. Immutable.
  */
-public sealed interface Op {
-  /** The types of operations. Each constant stands for the record of the same name. */
-  enum Kind {
-    /** {@link Put}. */
-    PUT,
-    /** {@link Delete}. */
-    DELETE,
-    /** {@link DeleteRange}. */
-    DELETE_RANGE,
-    /** {@link Get}. */
-    GET,
-    /** {@link GetRange}. */
-    GET_RANGE,
-    /** {@link Nested}. */
-    NESTED,
-    /** {@link PutDocuments}. */
-    PUT_DOCUMENTS,
-    /** {@link UpdateDocuments}. */
-    UPDATE_DOCUMENTS,
-    /** {@link DeleteDocuments}. */
-    DELETE_DOCUMENTS
+public final class Op extends WrappedValue {
+  private static final int MAX_DELETED_KEYS = 1000;
+
+  private Op(Operation.Builder message) {
+    super(message.build());
   }
 
-  /**
-   * Returns the type of this operation. Java 17 cannot switch over the records, but it checks that
-   * a switch expression over their kinds is complete.
-   *
-   * @return the type
-   */
-  Kind kind();
-
-  /**
-   * Stores a value under a key.
-   *
-   * @param key the key, 1 to 4,096 bytes
-   * @param value the value, at most 1.5 MiB
-   * @param leaseId the ID of the lease to attach the key to, or 0 for none
-   * @param returnPrevious whether the result includes the replaced record
-   * @param ttl the time after which the key is deleted, if any
-   */
-  record Put(Bytes key, Bytes value, long leaseId, boolean returnPrevious, Optional<Duration> ttl)
-      implements Op {
-    /**
-     * Validates the time to live.
-     *
-     * @param ttl the time after which the key is deleted, 1 millisecond to 10 years
-     * @throws IllegalArgumentException if the time to live is out of range, or is combined with a
-     *     lease
-     */
-    public Put {
-      PutOptions.checkTtl(ttl, leaseId);
-    }
-
-    /** Creates a put without a time to live. */
-    public Put(Bytes key, Bytes value, long leaseId, boolean returnPrevious) {
-      this(key, value, leaseId, returnPrevious, Optional.empty());
-    }
-
-    @Override
-    public Kind kind() {
-      return Kind.PUT;
-    }
-  }
-
-  /**
-   * Deletes a key.
-   *
-   * @param key the key, 1 to 4,096 bytes
-   * @param returnPrevious whether the result includes the deleted record
-   */
-  record Delete(Bytes key, boolean returnPrevious) implements Op {
-    @Override
-    public Kind kind() {
-      return Kind.DELETE;
-    }
-  }
-
-  /**
-   * Deletes the first keys of a range, up to a limit.
-   *
-   * @param start the first key of the range, inclusive; must not be empty
-   * @param end the end of the range, exclusive; empty for no upper bound
-   * @param limit the maximum number of keys to delete, at most 1,000; 0 means 1,000
-   */
-  record DeleteRange(Bytes start, Bytes end, int limit) implements Op {
-    /**
-     * Validates the range.
-     *
-     * @throws IllegalArgumentException if the start key is empty
-     */
-    public DeleteRange {
-      if (start.isEmpty()) {
-        throw new IllegalArgumentException(
-            "the start key or prefix of a range delete must not be empty");
-      }
-    }
-
-    @Override
-    public Kind kind() {
-      return Kind.DELETE_RANGE;
-    }
-  }
-
-  /**
-   * Reads a key.
-   *
-   * @param key the key, 1 to 4,096 bytes
-   */
-  record Get(Bytes key) implements Op {
-    @Override
-    public Kind kind() {
-      return Kind.GET;
-    }
-  }
-
-  /**
-   * Reads or counts the keys of a range.
-   *
-   * @param options the range, order and limit; the page size does not apply
-   * @param countOnly whether to return only the number of keys
-   */
-  record GetRange(ScanOptions options, boolean countOnly) implements Op {
-    /**
-     * Validates the options.
-     *
-     * @throws IllegalArgumentException if they have a revision, or a count has a limit
-     */
-    public GetRange {
-      if (options.revision() != 0) {
-        throw new IllegalArgumentException(
-            "a transaction cannot read at a past revision; use Kv.scan");
-      }
-      if (countOnly && options.limit() != 0) {
-        throw new IllegalArgumentException("a count in a transaction cannot have a limit");
-      }
-    }
-
-    @Override
-    public Kind kind() {
-      return Kind.GET_RANGE;
-    }
-  }
-
-  /**
-   * Runs a transaction within another one.
-   *
-   * @param transaction the inner transaction
-   */
-  record Nested(Transaction transaction) implements Op {
-    /**
-     * Validates the depth.
-     *
-     * @throws IllegalArgumentException if the enclosing transaction would have more than 8 levels
-     */
-    public Nested {
-      // A node cannot even parse a much deeper request, and would fail other calls along with it.
-      if (transaction.depth() >= OperationInfo.MAX_DEPTH) {
-        throw new IllegalArgumentException(
-            "a transaction can have at most " + OperationInfo.MAX_DEPTH + " levels");
-      }
-    }
-
-    @Override
-    public Kind kind() {
-      return Kind.NESTED;
-    }
-  }
-
-  /**
-   * Creates or replaces documents.
-   *
-   * @param collection the name of the collection
-   * @param documents the documents to write; a transaction may contain at most 1,000
-   */
-  record PutDocuments(String collection, List<Document> documents) implements Op {
-    /** Creates the operation, copying the list of documents. */
-    public PutDocuments {
-      documents = List.copyOf(documents);
-    }
-
-    @Override
-    public Kind kind() {
-      return Kind.PUT_DOCUMENTS;
-    }
-  }
-
-  /**
-   * Changes metadata fields of existing documents, as {@link
-   * DocumentCollection#updateMetadata(List, Map, List)} does. If a document does not exist, the
-   * transaction fails and changes nothing.
-   *
-   * @param collection the name of the collection
-   * @param ids the distinct IDs of the documents; a transaction may contain at most 1,000
-   * @param set the values to set, by field name or dotted path
-   * @param remove the field names or dotted paths to remove
-   */
-  record UpdateDocuments(
-      String collection, List<String> ids, Map<String, ?> set, List<String> remove) implements Op {
-    /**
-     * Creates the operation, copying its arguments.
-     *
-     * @throws IllegalArgumentException if a value cannot be converted, or a field is both set and
-     *     removed
-     */
-    public UpdateDocuments {
-      ids = List.copyOf(ids);
-      set = MetadataValues.metadata(set);
-      remove = List.copyOf(remove);
-      for (var field : remove) {
-        if (set.containsKey(field)) {
-          throw new IllegalArgumentException("field \"" + field + "\" is both set and removed");
-        }
-      }
-    }
-
-    @Override
-    public Kind kind() {
-      return Kind.UPDATE_DOCUMENTS;
-    }
-  }
-
-  /**
-   * Deletes documents by ID.
-   *
-   * @param collection the name of the collection
-   * @param ids the IDs of the documents to delete; a transaction may contain at most 1,000
-   */
-  record DeleteDocuments(String collection, List<String> ids) implements Op {
-    /** Creates the operation, copying the list of IDs. */
-    public DeleteDocuments {
-      ids = List.copyOf(ids);
-    }
-
-    @Override
-    public Kind kind() {
-      return Kind.DELETE_DOCUMENTS;
-    }
+  Operation message() {
+    return (Operation) content;
   }
 
   /**
@@ -255,8 +37,18 @@ public sealed interface Op {
    * @param key the key, 1 to 4,096 bytes
    * @param value the value, at most 1.5 MiB
    */
-  static Op put(Bytes key, Bytes value) {
-    return new Put(key, value, 0, false);
+  public static Op put(Bytes key, Bytes value) {
+    return put(key, value, PutOptions.defaults());
+  }
+
+  /**
+   * Returns an operation that stores a value with the given options.
+   *
+   * @throws IllegalArgumentException if the options have a condition; use {@link Compare} instead
+   */
+  public static Op put(Bytes key, Bytes value, PutOptions options) {
+    rejectCondition(options.message().hasPrecondition());
+    return new Op(Operation.newBuilder().setPut(ProtoEncoder.put(key, value, options)));
   }
 
   /**
@@ -265,7 +57,7 @@ public sealed interface Op {
    * @param key the key, 1 to 4,096 bytes in UTF-8
    * @param value the value, at most 1.5 MiB in UTF-8
    */
-  static Op put(String key, String value) {
+  public static Op put(String key, String value) {
     return put(Bytes.utf8(key), Bytes.utf8(value));
   }
 
@@ -276,8 +68,8 @@ public sealed interface Op {
    * @param value the value, at most 1.5 MiB in UTF-8
    * @param leaseId the ID of the lease to attach the key to, or 0 for none
    */
-  static Op put(String key, String value, long leaseId) {
-    return new Put(Bytes.utf8(key), Bytes.utf8(value), leaseId, false);
+  public static Op put(String key, String value, long leaseId) {
+    return put(Bytes.utf8(key), Bytes.utf8(value), PutOptions.defaults().withLease(leaseId));
   }
 
   /**
@@ -288,8 +80,8 @@ public sealed interface Op {
    * @param ttl the time after which the key is deleted, 1 millisecond to 10 years
    * @throws IllegalArgumentException if the time to live is out of range
    */
-  static Op put(String key, String value, Duration ttl) {
-    return new Put(Bytes.utf8(key), Bytes.utf8(value), 0, false, Optional.of(ttl));
+  public static Op put(String key, String value, Duration ttl) {
+    return put(Bytes.utf8(key), Bytes.utf8(value), PutOptions.defaults().withTtl(ttl));
   }
 
   /**
@@ -297,8 +89,25 @@ public sealed interface Op {
    *
    * @param key the key, 1 to 4,096 bytes
    */
-  static Op delete(Bytes key) {
-    return new Delete(key, false);
+  public static Op delete(Bytes key) {
+    return delete(key, DeleteOptions.defaults());
+  }
+
+  /**
+   * Returns an operation that deletes a key with the given options.
+   *
+   * @throws IllegalArgumentException if the options have a condition; use {@link Compare} instead
+   */
+  public static Op delete(Bytes key, DeleteOptions options) {
+    rejectCondition(options.message().hasPrecondition());
+    return new Op(Operation.newBuilder().setDelete(ProtoEncoder.delete(key, options)));
+  }
+
+  private static void rejectCondition(boolean hasCondition) {
+    if (hasCondition) {
+      throw new IllegalArgumentException(
+          "an operation in a transaction cannot have a condition; use Transaction.when");
+    }
   }
 
   /**
@@ -306,7 +115,7 @@ public sealed interface Op {
    *
    * @param key the key, 1 to 4,096 bytes in UTF-8
    */
-  static Op delete(String key) {
+  public static Op delete(String key) {
     return delete(Bytes.utf8(key));
   }
 
@@ -318,11 +127,29 @@ public sealed interface Op {
    * @param end the end of the range, exclusive; must not be empty
    * @throws IllegalArgumentException if either bound is empty
    */
-  static Op deleteRange(Bytes start, Bytes end) {
+  public static Op deleteRange(Bytes start, Bytes end) {
     if (end.isEmpty()) {
       throw new IllegalArgumentException("the end key of a range delete must not be empty");
     }
-    return new DeleteRange(start, end, 0);
+    return deleteRange(start, end, MAX_DELETED_KEYS);
+  }
+
+  /**
+   * Returns an operation that deletes the first keys of a range, up to a limit.
+   *
+   * @param start the first key of the range, inclusive; must not be empty
+   * @param end the end of the range, exclusive; empty for no upper bound
+   * @param limit the maximum number of keys to delete, 1 to 1,000
+   * @throws IllegalArgumentException if the start key is empty, or the limit is out of range
+   */
+  public static Op deleteRange(Bytes start, Bytes end, int limit) {
+    if (start.isEmpty()) {
+      throw new IllegalArgumentException(
+          "the start key or prefix of a range delete must not be empty");
+    }
+    Ranges.between("limit", limit, 1, MAX_DELETED_KEYS);
+    return new Op(
+        Operation.newBuilder().setDeleteRange(ProtoEncoder.deleteRange(start, end, limit)));
   }
 
   /**
@@ -332,9 +159,9 @@ public sealed interface Op {
    * @param prefix the key prefix; must not be empty
    * @throws IllegalArgumentException if the prefix is empty
    */
-  static Op deletePrefix(String prefix) {
+  public static Op deletePrefix(String prefix) {
     var start = Bytes.utf8(prefix);
-    return new DeleteRange(start, start.prefixEnd(), 0);
+    return deleteRange(start, start.prefixEnd(), MAX_DELETED_KEYS);
   }
 
   /**
@@ -342,8 +169,9 @@ public sealed interface Op {
    *
    * @param documents the documents to write; a transaction may contain at most 1,000
    */
-  static Op upsert(String collection, Document... documents) {
-    return new PutDocuments(collection, List.of(documents));
+  public static Op upsert(String collection, Document... documents) {
+    return new Op(
+        Operation.newBuilder().setPutDocuments(DocumentCodec.put(collection, List.of(documents))));
   }
 
   /**
@@ -352,8 +180,23 @@ public sealed interface Op {
    * @param set the values to set, by field name or dotted path
    * @throws IllegalArgumentException if a value cannot be converted
    */
-  static Op updateMetadata(String collection, String id, Map<String, ?> set) {
-    return new UpdateDocuments(collection, List.of(id), set, List.of());
+  public static Op updateMetadata(String collection, String id, Map<String, ?> set) {
+    return updateMetadata(collection, List.of(id), set, List.of());
+  }
+
+  /**
+   * Returns an operation that works like {@link DocumentCollection#updateMetadata(List, Map,
+   * List)}. If a document does not exist, the transaction fails and changes nothing.
+   *
+   * @param ids the distinct IDs of the documents; a transaction may contain at most 1,000
+   * @throws IllegalArgumentException if a value cannot be converted, or a field is both set and
+   *     removed
+   */
+  public static Op updateMetadata(
+      String collection, List<String> ids, Map<String, ?> set, List<String> unset) {
+    return new Op(
+        Operation.newBuilder()
+            .setUpdateDocuments(DocumentCodec.update(collection, ids, set, unset)));
   }
 
   /**
@@ -361,8 +204,11 @@ public sealed interface Op {
    *
    * @param ids the IDs of the documents to delete; a transaction may contain at most 1,000
    */
-  static Op deleteDocuments(String collection, String... ids) {
-    return new DeleteDocuments(collection, List.of(ids));
+  public static Op deleteDocuments(String collection, String... ids) {
+    var delete = DeleteDocuments.newBuilder().setCollection(collection);
+    return new Op(
+        Operation.newBuilder()
+            .setDeleteDocuments(delete.addAllIds(DocumentCodec.ids(List.of(ids)))));
   }
 
   /**
@@ -370,8 +216,8 @@ public sealed interface Op {
    *
    * @param key the key, 1 to 4,096 bytes
    */
-  static Op get(Bytes key) {
-    return new Get(key);
+  public static Op get(Bytes key) {
+    return new Op(Operation.newBuilder().setGet(Get.newBuilder().setKey(bytes(key))));
   }
 
   /**
@@ -379,7 +225,7 @@ public sealed interface Op {
    *
    * @param key the key, 1 to 4,096 bytes in UTF-8
    */
-  static Op get(String key) {
+  public static Op get(String key) {
     return get(Bytes.utf8(key));
   }
 
@@ -389,8 +235,8 @@ public sealed interface Op {
    *
    * @throws IllegalArgumentException if the options have a revision
    */
-  static Op getRange(ScanOptions options) {
-    return new GetRange(options, false);
+  public static Op getRange(ScanOptions options) {
+    return new Op(Operation.newBuilder().setGetRange(range(options)));
   }
 
   /**
@@ -398,8 +244,11 @@ public sealed interface Op {
    *
    * @throws IllegalArgumentException if the options have a limit or a revision
    */
-  static Op count(ScanOptions options) {
-    return new GetRange(options, true);
+  public static Op count(ScanOptions options) {
+    if (options.limit() != 0) {
+      throw new IllegalArgumentException("a count in a transaction cannot have a limit");
+    }
+    return new Op(Operation.newBuilder().setGetRange(range(options).setCountOnly(true)));
   }
 
   /**
@@ -409,7 +258,40 @@ public sealed interface Op {
    *
    * @throws IllegalArgumentException if the enclosing transaction would have more than 8 levels
    */
-  static Op transaction(Transaction transaction) {
-    return new Nested(transaction);
+  public static Op transaction(Transaction transaction) {
+    var nested = new Op(Operation.newBuilder().setTransaction(transaction.message()));
+    // A node cannot even parse a much deeper request, and would fail other calls along with it.
+    if (depth(nested.message()) >= OperationInfo.MAX_DEPTH) {
+      throw new IllegalArgumentException(
+          "a transaction can have at most " + OperationInfo.MAX_DEPTH + " levels");
+    }
+    return nested;
+  }
+
+  /** Returns the number of levels of transactions in an operation. */
+  private static int depth(Operation operation) {
+    if (!operation.hasTransaction()) {
+      return 0;
+    }
+    var nested = operation.getTransaction();
+    return 1
+        + Stream.concat(nested.getThenList().stream(), nested.getOtherwiseList().stream())
+            .mapToInt(Op::depth)
+            .max()
+            .orElse(0);
+  }
+
+  private static GetRange.Builder range(ScanOptions options) {
+    var scan = options.message();
+    if (scan.getAtRevision() != 0) {
+      throw new IllegalArgumentException(
+          "a transaction cannot read at a past revision; use Kv.scan");
+    }
+    return GetRange.newBuilder()
+        .setStart(scan.getStart())
+        .setEnd(scan.getEnd())
+        .setLimit(scan.getLimit())
+        .setKeysOnly(scan.getKeysOnly())
+        .setDescending(scan.getDescending());
   }
 }

@@ -1,50 +1,52 @@
 package io.quorate.client;
 
+import static io.quorate.client.internal.Ranges.atLeast;
+
+import io.quorate.client.internal.Ranges;
+import io.quorate.client.internal.WrappedValue;
+import io.quorate.proto.v1.Precondition;
+import io.quorate.proto.v1.Put;
 import java.time.Duration;
-import java.util.Optional;
 
-/**
- * Specifies the options of a put. Start from {@link #defaults}. Immutable.
- *
- * @param precondition the condition that the key must meet
- * @param leaseId the ID of the lease to attach the key to; 0 means none, and detaches the key from
- *     its current lease
- * @param returnPrevious whether the result includes the replaced record
- * @param ttl the time after which the key is deleted; if empty, the put removes any time to live
- *     that the key had
- */
-public record PutOptions(
-    Precondition precondition, long leaseId, boolean returnPrevious, Optional<Duration> ttl) {
-  private static final Duration MIN_TTL = Duration.ofMillis(1);
-  private static final Duration MAX_TTL = Duration.ofDays(3653);
-  private static final PutOptions DEFAULTS =
-      new PutOptions(Precondition.NONE, 0, false, Optional.empty());
+/** Specifies the options of a put. Start from {@link #defaults}. Immutable. */
+public final class PutOptions extends WrappedValue {
+  private static final PutOptions DEFAULTS = new PutOptions(Put.newBuilder());
 
-  /**
-   * Validates the options.
-   *
-   * @throws IllegalArgumentException if the time to live is out of range, or is combined with a
-   *     lease
-   */
-  public PutOptions {
-    checkTtl(ttl, leaseId);
-  }
-
-  static void checkTtl(Optional<Duration> ttl, long leaseId) {
-    if (ttl.isEmpty()) {
-      return;
-    }
-    if (ttl.get().compareTo(MIN_TTL) < 0 || ttl.get().compareTo(MAX_TTL) > 0) {
-      throw new IllegalArgumentException(
-          "time to live must be 1 ms to 10 years; found " + ttl.get());
-    }
-    if (leaseId != 0) {
+  private PutOptions(Put.Builder message) {
+    super(message.build());
+    if (message.hasTtlMs() && message.getLeaseId() != 0) {
       throw new IllegalArgumentException("a key can have a time to live or a lease, but not both");
     }
   }
 
-  private PutOptions with(Precondition condition) {
-    return new PutOptions(condition, leaseId, returnPrevious, ttl);
+  Put message() {
+    return (Put) content;
+  }
+
+  private Precondition.Builder condition() {
+    return message().getPrecondition().toBuilder();
+  }
+
+  private PutOptions with(Precondition.Builder condition) {
+    if (condition.getAbsent()
+        && (condition.getVersion() | condition.getCreateRevision() | condition.getRevision())
+            != 0) {
+      throw new IllegalArgumentException(
+          "a precondition that requires an absent key cannot also require a revision, version or"
+              + " create revision");
+    }
+    var put = message().toBuilder().setPrecondition(condition);
+    // The server rejects an empty precondition.
+    return new PutOptions(
+        put.getPrecondition().getSerializedSize() == 0 ? put.clearPrecondition() : put);
+  }
+
+  /** Also requires the version and create revision, so that a recorded history can be checked. */
+  static Precondition.Builder unchanged(Precondition.Builder condition, KeyValue current) {
+    return condition
+        .setVersion(atLeast("version", current.version(), 1))
+        .setCreateRevision(current.createRevision())
+        .setRevision(current.revision());
   }
 
   /**
@@ -61,9 +63,7 @@ public record PutOptions(
    * @throws IllegalArgumentException if these options have another condition
    */
   public PutOptions ifAbsent() {
-    return with(
-        new Precondition(
-            true, precondition.version(), precondition.createRevision(), precondition.revision()));
+    return with(condition().setAbsent(true));
   }
 
   /**
@@ -75,7 +75,7 @@ public record PutOptions(
    * @throws IllegalArgumentException if these options require an absent key
    */
   public PutOptions ifUnchanged(KeyValue current) {
-    return with(precondition.unchanged(current));
+    return with(unchanged(condition(), current));
   }
 
   /**
@@ -92,7 +92,7 @@ public record PutOptions(
       throw new IllegalArgumentException(
           "revision must be at least 1; found 0; to create a key, use ifAbsent()");
     }
-    return with(precondition.withRevision(revision));
+    return with(condition().setRevision(atLeast("revision", revision, 1)));
   }
 
   /**
@@ -103,14 +103,7 @@ public record PutOptions(
    * @throws IllegalArgumentException if the version is negative or contradicts another condition
    */
   public PutOptions ifVersion(long version) {
-    return version == 0
-        ? ifAbsent()
-        : with(
-            new Precondition(
-                precondition.absent(),
-                version,
-                precondition.createRevision(),
-                precondition.revision()));
+    return version == 0 ? ifAbsent() : with(condition().setVersion(atLeast("version", version, 0)));
   }
 
   /**
@@ -122,35 +115,33 @@ public record PutOptions(
    *     absent key
    */
   public PutOptions ifCreateRevision(long revision) {
-    return with(
-        new Precondition(
-            precondition.absent(), precondition.version(), revision, precondition.revision()));
+    return with(condition().setCreateRevision(atLeast("revision", revision, 0)));
   }
 
   /**
    * Returns a copy that attaches the key to a lease. The key is deleted when the lease expires or
    * is revoked.
    *
-   * @param id the lease ID, or 0 for none
+   * @param leaseId the lease ID, or 0 for none
    * @throws IllegalArgumentException if these options have a time to live
    */
-  public PutOptions withLease(long id) {
-    return new PutOptions(precondition, id, returnPrevious, ttl);
+  public PutOptions withLease(long leaseId) {
+    return new PutOptions(message().toBuilder().setLeaseId(leaseId));
   }
 
   /**
    * Returns a copy that gives the key a time to live. The key is deleted after that time, unless a
    * later put replaces it. It is never deleted early.
    *
-   * @param timeToLive 1 millisecond to 10 years, rounded up to whole milliseconds
+   * @param ttl 1 millisecond to 10 years, rounded up to whole milliseconds
    * @throws IllegalArgumentException if the time is out of range, or these options have a lease
    */
-  public PutOptions withTtl(Duration timeToLive) {
-    return new PutOptions(precondition, leaseId, returnPrevious, Optional.of(timeToLive));
+  public PutOptions withTtl(Duration ttl) {
+    return new PutOptions(message().toBuilder().setTtlMs(Ranges.keyTtlMs(ttl)));
   }
 
   /** {@return a copy that requests the replaced record in the result} */
   public PutOptions withPrevious() {
-    return new PutOptions(precondition, leaseId, true, ttl);
+    return new PutOptions(message().toBuilder().setReturnPrevious(true));
   }
 }

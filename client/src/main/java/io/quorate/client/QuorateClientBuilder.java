@@ -3,6 +3,7 @@ package io.quorate.client;
 import io.opentelemetry.api.OpenTelemetry;
 import io.quorate.client.internal.ChannelSecurity;
 import io.quorate.client.internal.ClientImpl;
+import io.quorate.client.internal.DurationText;
 import io.quorate.client.internal.Results;
 import io.quorate.tls.BearerToken;
 import java.nio.charset.StandardCharsets;

@@ -1,29 +1,28 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.DurationText;
+import io.quorate.client.internal.Ranges;
+import io.quorate.client.internal.WrappedValue;
 import java.time.Duration;
 
 /**
- * Specifies a node's replication settings for {@link Replication#configure}. An empty string or a
- * zero keeps the value from the node's configuration. Immutable.
- *
- * @param role {@code "primary"} or {@code "replica"}
- * @param bindAddress the {@code host:port} on which the node serves clients and other nodes; Raft
- *     and HTTP use the next two ports
- * @param primaryAddress the {@code host:port} of the primary, which a replica requires
- * @param heartbeatInterval the interval between a replica's heartbeats, a multiple of one second
- * @param logSize the number of operations to retain for disconnected or lagging replicas
- * @param reconnectInterval the delay between attempts to reach a node, a multiple of one second
+ * Specifies a node's replication settings for {@link Replication#configure}. A setting that is
+ * omitted, empty or zero keeps the value from the node's configuration. Immutable.
  */
-public record ReplicationSettings(
-    String role,
-    String bindAddress,
-    String primaryAddress,
-    Duration heartbeatInterval,
-    long logSize,
-    Duration reconnectInterval) {
+public final class ReplicationSettings extends WrappedValue {
+
+  private ReplicationSettings(io.quorate.proto.v1.ReplicationSettings.Builder message) {
+    super(message.build());
+  }
+
+  private io.quorate.proto.v1.ReplicationSettings message() {
+    return (io.quorate.proto.v1.ReplicationSettings) content;
+  }
+
   /** {@return settings that make a node the primary} */
   public static ReplicationSettings primary() {
-    return new ReplicationSettings("primary", "", "", Duration.ZERO, 0, Duration.ZERO);
+    return new ReplicationSettings(
+        io.quorate.proto.v1.ReplicationSettings.newBuilder().setRole("primary"));
   }
 
   /**
@@ -32,7 +31,10 @@ public record ReplicationSettings(
    * @param primaryAddress the {@code host:port} of the primary
    */
   public static ReplicationSettings replicaOf(String primaryAddress) {
-    return new ReplicationSettings("replica", "", primaryAddress, Duration.ZERO, 0, Duration.ZERO);
+    return new ReplicationSettings(
+        io.quorate.proto.v1.ReplicationSettings.newBuilder()
+            .setRole("replica")
+            .setPrimaryAddress(primaryAddress));
   }
 
   /**
@@ -42,8 +44,7 @@ public record ReplicationSettings(
    *     two ports
    */
   public ReplicationSettings withBindAddress(String address) {
-    return new ReplicationSettings(
-        role, address, primaryAddress, heartbeatInterval, logSize, reconnectInterval);
+    return new ReplicationSettings(message().toBuilder().setBindAddress(address));
   }
 
   /**
@@ -52,19 +53,18 @@ public record ReplicationSettings(
    * @param interval a multiple of one second, at most one hour
    */
   public ReplicationSettings withHeartbeatInterval(Duration interval) {
-    return new ReplicationSettings(
-        role, bindAddress, primaryAddress, interval, logSize, reconnectInterval);
+    return new ReplicationSettings(message().toBuilder().setHeartbeatIntervalS(seconds(interval)));
   }
 
   /**
    * Returns a copy with the given log retention.
    *
-   * @param operations the number of operations to retain for disconnected or lagging replicas,
-   *     1,000 to 1,000,000,000
+   * @param logSize the number of operations to retain for disconnected or lagging replicas, 1,000
+   *     to 1,000,000,000
    */
-  public ReplicationSettings withLogSize(long operations) {
-    return new ReplicationSettings(
-        role, bindAddress, primaryAddress, heartbeatInterval, operations, reconnectInterval);
+  public ReplicationSettings withLogSize(long logSize) {
+    var checked = logSize == 0 ? 0 : Ranges.between("logSize", logSize, 1_000, 1_000_000_000);
+    return new ReplicationSettings(message().toBuilder().setLogSize(checked));
   }
 
   /**
@@ -73,7 +73,15 @@ public record ReplicationSettings(
    * @param interval a multiple of one second, at most one hour
    */
   public ReplicationSettings withReconnectInterval(Duration interval) {
-    return new ReplicationSettings(
-        role, bindAddress, primaryAddress, heartbeatInterval, logSize, interval);
+    return new ReplicationSettings(message().toBuilder().setReconnectIntervalS(seconds(interval)));
+  }
+
+  private static int seconds(Duration interval) {
+    if (Ranges.between("interval", interval, Duration.ZERO, Duration.ofHours(1)).getNano() != 0) {
+      throw new IllegalArgumentException(
+          "interval must be between 0s and 1h, in whole seconds; found "
+              + DurationText.format(interval));
+    }
+    return (int) interval.toSeconds();
   }
 }

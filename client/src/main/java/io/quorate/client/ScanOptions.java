@@ -1,46 +1,25 @@
 package io.quorate.client;
 
+import static io.quorate.client.internal.Ranges.atLeast;
+import static io.quorate.client.internal.Ranges.between;
+
+import io.quorate.client.internal.ProtoEncoder;
+import io.quorate.client.internal.WrappedValue;
+import io.quorate.proto.v1.ScanRequest;
+
 /**
  * Specifies a scan, which returns records in key order. Start from one of the static factory
  * methods. Immutable.
- *
- * @param start the first key, inclusive
- * @param end the end of the range, exclusive; empty for no upper bound
- * @param limit the maximum number of records in the whole scan, or in the page when a single page
- *     is requested; 0 means no limit
- * @param pageBytes the maximum size of a page in bytes, at most 4 MiB; 0 selects the server's
- *     default of 1 MiB
- * @param keysOnly whether to omit the values
- * @param descending whether to return the records from last to first
- * @param revision the revision of the state to read; 0 selects the current state
  */
-public record ScanOptions(
-    Bytes start,
-    Bytes end,
-    int limit,
-    int pageBytes,
-    boolean keysOnly,
-    boolean descending,
-    long revision) {
+public final class ScanOptions extends WrappedValue {
   private static final int MAX_PAGE_BYTES = 4 << 20;
 
-  /**
-   * Validates the options.
-   *
-   * @throws IllegalArgumentException if the limit or the revision is negative, or the page size is
-   *     out of range
-   */
-  public ScanOptions {
-    if (limit < 0) {
-      throw new IllegalArgumentException("limit must not be negative; found " + limit);
-    }
-    if (revision < 0) {
-      throw new IllegalArgumentException("revision must not be negative; found " + revision);
-    }
-    if (pageBytes < 0 || pageBytes > MAX_PAGE_BYTES) {
-      throw new IllegalArgumentException(
-          "page size must be between 0 and 4 MiB; found " + pageBytes);
-    }
+  private ScanOptions(ScanRequest.Builder message) {
+    super(message.build());
+  }
+
+  ScanRequest message() {
+    return (ScanRequest) content;
   }
 
   /** {@return options that scan all keys} */
@@ -73,7 +52,11 @@ public record ScanOptions(
    * @param end the end of the range, exclusive; empty for no upper bound
    */
   public static ScanOptions range(Bytes start, Bytes end) {
-    return new ScanOptions(start, end, 0, 0, false, false, 0);
+    return new ScanOptions(
+        ScanRequest.newBuilder()
+            .setStart(ProtoEncoder.bytes(start))
+            .setEnd(ProtoEncoder.bytes(end))
+            .setPin(true));
   }
 
   /**
@@ -89,31 +72,34 @@ public record ScanOptions(
   /**
    * Returns a copy that limits the number of records.
    *
-   * @param maxRecords the maximum number of records; 0 means no limit
+   * @param limit the maximum number of records in the whole scan, or in the page when a single page
+   *     is requested; 0 means no limit
    * @throws IllegalArgumentException if the number is negative
    */
-  public ScanOptions withLimit(int maxRecords) {
-    return new ScanOptions(start, end, maxRecords, pageBytes, keysOnly, descending, revision);
+  public ScanOptions withLimit(int limit) {
+    return new ScanOptions(message().toBuilder().setLimit(atLeast("limit", limit, 0)));
   }
 
   /**
    * Returns a copy with the given page size.
    *
-   * @param bytes the maximum size of a page, at most 4 MiB; 0 selects the server's default of 1 MiB
+   * @param pageBytes the maximum size of a page, at most 4 MiB; 0 selects the server's default of 1
+   *     MiB
    * @throws IllegalArgumentException if the size is out of range
    */
-  public ScanOptions withPageBytes(int bytes) {
-    return new ScanOptions(start, end, limit, bytes, keysOnly, descending, revision);
+  public ScanOptions withPageBytes(int pageBytes) {
+    return new ScanOptions(
+        message().toBuilder().setPageBytes(between("pageBytes", pageBytes, 0, MAX_PAGE_BYTES)));
   }
 
   /** {@return a copy that omits the values} */
   public ScanOptions withKeysOnly() {
-    return new ScanOptions(start, end, limit, pageBytes, true, descending, revision);
+    return new ScanOptions(message().toBuilder().setKeysOnly(true));
   }
 
   /** {@return a copy that scans the same range from its last key to its first} */
   public ScanOptions withDescendingOrder() {
-    return new ScanOptions(start, end, limit, pageBytes, keysOnly, true, revision);
+    return new ScanOptions(message().toBuilder().setDescending(true));
   }
 
   /**
@@ -122,10 +108,22 @@ public record ScanOptions(
    *
    * @throws IllegalArgumentException if the revision is less than 1
    */
-  public ScanOptions atRevision(long pastRevision) {
-    if (pastRevision < 1) {
-      throw new IllegalArgumentException("revision must be at least 1; found " + pastRevision);
-    }
-    return new ScanOptions(start, end, limit, pageBytes, keysOnly, descending, pastRevision);
+  public ScanOptions atRevision(long revision) {
+    return new ScanOptions(message().toBuilder().setAtRevision(atLeast("revision", revision, 1)));
+  }
+
+  /** Returns the maximum number of records; 0 means no limit. */
+  public int limit() {
+    return message().getLimit();
+  }
+
+  /** Returns whether the values are omitted. */
+  public boolean keysOnly() {
+    return message().getKeysOnly();
+  }
+
+  /** Returns whether the records are returned from last to first. */
+  public boolean descending() {
+    return message().getDescending();
   }
 }

@@ -1,5 +1,7 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.WrappedValue;
+import io.quorate.proto.v1.Operation;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -15,17 +17,15 @@ import java.util.stream.Stream;
  *
  * <p>A transaction may have at most 512 comparisons and operations in all branches, including
  * nested ones, with at most 2 MiB of keys and values.
- *
- * @param compares the comparisons
- * @param then the operations to apply if all comparisons hold
- * @param otherwise the operations to apply if any comparison fails
  */
-public record Transaction(List<Compare> compares, List<Op> then, List<Op> otherwise) {
-  /** Creates a transaction, copying the lists. */
-  public Transaction {
-    compares = List.copyOf(compares);
-    then = List.copyOf(then);
-    otherwise = List.copyOf(otherwise);
+public final class Transaction extends WrappedValue {
+
+  private Transaction(io.quorate.proto.v1.Transaction.Builder message) {
+    super(message.build());
+  }
+
+  io.quorate.proto.v1.Transaction message() {
+    return (io.quorate.proto.v1.Transaction) content;
   }
 
   /**
@@ -34,7 +34,9 @@ public record Transaction(List<Compare> compares, List<Op> then, List<Op> otherw
    * @param compares the comparisons; without any, the transaction always succeeds
    */
   public static Transaction when(Compare... compares) {
-    return new Transaction(List.of(compares), List.of(), List.of());
+    var message = io.quorate.proto.v1.Transaction.newBuilder();
+    Stream.of(compares).map(Compare::message).forEach(message::addCompares);
+    return new Transaction(message);
   }
 
   /**
@@ -43,7 +45,7 @@ public record Transaction(List<Compare> compares, List<Op> then, List<Op> otherw
    * @param operations the operations to append, in order
    */
   public Transaction then(Op... operations) {
-    return new Transaction(compares, concat(then, operations), otherwise);
+    return new Transaction(message().toBuilder().addAllThen(messages(operations)));
   }
 
   /**
@@ -52,18 +54,10 @@ public record Transaction(List<Compare> compares, List<Op> then, List<Op> otherw
    * @param operations the operations to append, in order
    */
   public Transaction otherwise(Op... operations) {
-    return new Transaction(compares, then, concat(otherwise, operations));
+    return new Transaction(message().toBuilder().addAllOtherwise(messages(operations)));
   }
 
-  /** Returns the number of levels, which is 1 without nested transactions. */
-  int depth() {
-    return Stream.concat(then.stream(), otherwise.stream())
-        .mapToInt(op -> op instanceof Op.Nested nested ? nested.transaction().depth() + 1 : 1)
-        .max()
-        .orElse(1);
-  }
-
-  private static List<Op> concat(List<Op> existing, Op... added) {
-    return Stream.concat(existing.stream(), Stream.of(added)).toList();
+  private static List<Operation> messages(Op... operations) {
+    return Stream.of(operations).map(Op::message).toList();
   }
 }

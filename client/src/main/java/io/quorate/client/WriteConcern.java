@@ -1,5 +1,7 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.Ranges;
+import io.quorate.client.internal.WrappedValue;
 import java.util.List;
 import java.util.Locale;
 
@@ -9,12 +11,8 @@ import java.util.Locale;
  *
  * <p>If a write is committed but does not meet its write concern before the timeout, the call
  * throws {@link ConcernNotMetException}.
- *
- * @param kind the members that must store the write
- * @param members the number of members for {@link Kind#MEMBERS}, and 0 for any other kind
- * @param applied whether those members must also have applied the write
  */
-public record WriteConcern(Kind kind, int members, boolean applied) {
+public final class WriteConcern extends WrappedValue {
 
   /** Selects the members that must store a write before it is acknowledged. */
   public enum Kind {
@@ -68,31 +66,37 @@ public record WriteConcern(Kind kind, int members, boolean applied) {
   /** Waits until the write is committed; see {@link Kind#COMMITTED}. */
   public static final WriteConcern COMMITTED = new WriteConcern(Kind.COMMITTED, 0, false);
 
-  /**
-   * Validates the write concern.
-   *
-   * @throws IllegalArgumentException if the number of members is less than 1 for {@link
-   *     Kind#MEMBERS}, or is not 0 for any other kind
-   */
-  public WriteConcern {
-    if (kind == Kind.MEMBERS ? members < 1 : members != 0) {
-      throw new IllegalArgumentException(
-          "write concern must require at least 1 member, or be a named level such as majority, all"
-              + " or local; found "
-              + members);
-    }
+  private WriteConcern(Kind kind, int members, boolean applied) {
+    super(new Content(kind, members, applied));
+  }
+
+  private record Content(Kind kind, int members, boolean applied) {}
+
+  /** Returns the members that must store the write. */
+  public Kind kind() {
+    return ((Content) content).kind();
+  }
+
+  /** Returns the number of members for {@link Kind#MEMBERS}, and 0 for any other kind. */
+  public int members() {
+    return ((Content) content).members();
+  }
+
+  /** Returns whether those members must also have applied the write. */
+  public boolean applied() {
+    return ((Content) content).applied();
   }
 
   /**
    * Returns a write concern that waits until a number of members have fsynced the write. A count of
    * 2 corresponds to semi-synchronous replication.
    *
-   * @param count the number of members including the leader, from 1 to the number of members that
+   * @param members the number of members including the leader, from 1 to the number of members that
    *     store data
-   * @throws IllegalArgumentException if the count is less than 1
+   * @throws IllegalArgumentException if the number is less than 1
    */
-  public static WriteConcern members(int count) {
-    return new WriteConcern(Kind.MEMBERS, count, false);
+  public static WriteConcern members(int members) {
+    return new WriteConcern(Kind.MEMBERS, Ranges.atLeast("members", members, 1), false);
   }
 
   /**
@@ -100,7 +104,7 @@ public record WriteConcern(Kind kind, int members, boolean applied) {
    * stored it}
    */
   public WriteConcern withApplied() {
-    return new WriteConcern(kind, members, true);
+    return new WriteConcern(kind(), members(), true);
   }
 
   /**
@@ -144,7 +148,9 @@ public record WriteConcern(Kind kind, int members, boolean applied) {
   @Override
   public String toString() {
     var name =
-        kind == Kind.MEMBERS ? Integer.toString(members) : kind.name().toLowerCase(Locale.ROOT);
-    return applied ? name + ":applied" : name;
+        kind() == Kind.MEMBERS
+            ? Integer.toString(members())
+            : kind().name().toLowerCase(Locale.ROOT);
+    return applied() ? name + ":applied" : name;
   }
 }

@@ -19,8 +19,9 @@
  *       io.quorate.client.QuorateClient#resolve} determines an unknown outcome.
  * </ul>
  *
- * <p>Signatures use only JDK types and the types of this package. gRPC and protobuf are confined to
- * the {@code internal} package.
+ * <p>Signatures use only JDK types and the types of this package. Options are immutable classes
+ * with factories and {@code with} methods, and results are interfaces, so both can grow in a minor
+ * release. Both can be printed, and compared with {@code equals}.
  */
 @NullMarked
 package io.quorate.client;

@@ -1,15 +1,18 @@
 package io.quorate.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.internal.Results;
+import io.quorate.proto.v1.Precondition;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class ValuesTest {
@@ -84,9 +87,48 @@ class ValuesTest {
             .then(Op.put("b", "1"), Op.put("c", "2"))
             .otherwise(Op.get("b"))
             .otherwise(Op.get("c"));
-    assertEquals(3, transaction.then().size());
-    assertEquals(Op.delete("a"), transaction.then().get(0));
-    assertEquals(List.of(Op.get("b"), Op.get("c")), transaction.otherwise());
+    var expected =
+        Transaction.when(Compare.exists("a"))
+            .then(Op.delete("a"), Op.put("b", "1"), Op.put("c", "2"))
+            .otherwise(Op.get("b"), Op.get("c"));
+    assertEquals(expected, transaction);
+    assertEquals(3, transaction.message().getThenCount());
+    assertEquals(Op.delete("a").message(), transaction.message().getThen(0));
+    assertEquals(
+        List.of(Op.get("b").message(), Op.get("c").message()),
+        transaction.message().getOtherwiseList());
+  }
+
+  @Test
+  void operationsOfATransactionTakeOptionsWithoutConditions() {
+    var key = Bytes.utf8("k");
+    assertTrue(
+        Op.put(key, key, PutOptions.defaults().withPrevious())
+            .message()
+            .getPut()
+            .getReturnPrevious());
+    assertTrue(
+        Op.delete(key, DeleteOptions.defaults().withPrevious())
+            .message()
+            .getDelete()
+            .getReturnPrevious());
+    assertThrows(
+        IllegalArgumentException.class, () -> Op.put(key, key, PutOptions.defaults().ifAbsent()));
+    assertThrows(
+        IllegalArgumentException.class,
+        () -> Op.delete(key, DeleteOptions.defaults().ifVersion(1)));
+    assertEquals(Op.delete(key), Op.delete(key, DeleteOptions.defaults().ifCreateRevision(0)));
+  }
+
+  @Test
+  void optionsAndResultsCanBeComparedAndPrinted() {
+    var options = PutOptions.defaults().withLease(7);
+    assertEquals(Set.of(options), Set.of(PutOptions.defaults().withLease(7)));
+    assertNotEquals(options, options.withPrevious());
+    assertEquals("PutOptions[lease_id: 7]", options.toString());
+    assertEquals(
+        "LockHolder[value=a, fencingToken=1, leaseId=2]",
+        new Results.LockHolder("a", 1, 2).toString());
   }
 
   @Test
@@ -102,9 +144,11 @@ class ValuesTest {
     var current =
         new Results.KeyValue(
             Bytes.utf8("k"), Bytes.EMPTY, 3, OptionalLong.empty(), 70, 60, Optional.empty());
-    var expected = new Precondition(false, 3, 60, 70);
-    assertEquals(expected, PutOptions.defaults().ifUnchanged(current).precondition());
-    assertEquals(expected, DeleteOptions.defaults().ifUnchanged(current).precondition());
+    var expected =
+        Precondition.newBuilder().setVersion(3).setCreateRevision(60).setRevision(70).build();
+    assertEquals(expected, PutOptions.defaults().ifUnchanged(current).message().getPrecondition());
+    assertEquals(
+        expected, DeleteOptions.defaults().ifUnchanged(current).message().getPrecondition());
   }
 
   @Test
@@ -118,7 +162,14 @@ class ValuesTest {
     assertThrows(IllegalArgumentException.class, () -> put.withTtl(Duration.ofDays(4000)));
     assertThrows(
         IllegalArgumentException.class, () -> put.withTtl(Duration.ofSeconds(1)).withLease(7));
-    assertEquals(5, put.ifRevision(5).ifVersion(2).ifCreateRevision(3).precondition().revision());
+    assertEquals(
+        5,
+        put.ifRevision(5)
+            .ifVersion(2)
+            .ifCreateRevision(3)
+            .message()
+            .getPrecondition()
+            .getRevision());
   }
 
   @Test

@@ -64,7 +64,7 @@ public final class BankWorkload implements Workload {
             .toList();
     context.retry(
         "the accounts are created",
-        () -> kv.transaction(new Transaction(List.of(), deposits, List.of())));
+        () -> kv.transaction(Transaction.when().then(deposits.toArray(Op[]::new))));
     // Wait until every node has the accounts. Otherwise, a read at a weak consistency level could
     // reach a lagging node and find no accounts.
     for (var node : context.nodes()) {

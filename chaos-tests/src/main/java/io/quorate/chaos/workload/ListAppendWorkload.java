@@ -136,8 +136,8 @@ public final class ListAppendWorkload implements Workload {
         }
       }
       // A read-only transaction needs no commit, because the multi-get read a single snapshot.
-      return puts.isEmpty()
-          || kv.transaction(new Transaction(compares, puts, List.of())).succeeded();
+      var commit = Transaction.when(compares.toArray(Compare[]::new)).then(puts.toArray(Op[]::new));
+      return puts.isEmpty() || kv.transaction(commit).succeeded();
     }
   }
 

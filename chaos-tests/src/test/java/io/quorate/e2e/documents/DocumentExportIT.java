@@ -92,7 +92,7 @@ class DocumentExportIT {
             .withIndexes("by.name")
             .withTextFields("text")
             .withLanguage("german")
-            .withEmbedder(new EmbedderConfig("http://127.0.0.1:1/v1/embeddings", "model", "text"));
+            .withEmbedder(EmbedderConfig.of("http://127.0.0.1:1/v1/embeddings", "model"));
     var documents =
         List.of(
             // Parsing the first component as a double and then narrowing it gives another float.

@@ -253,7 +253,7 @@ class DocumentSafetyIT {
             .build()) {
       var same = other.collection(documents.name());
       assertThrows(
-          InvalidArgumentException.class,
+          IllegalArgumentException.class,
           () -> same.searchAll(VECTOR, SearchOptions.nearest(1001)));
       assertEquals(5, same.searchAll(VECTOR, SearchOptions.nearest(5)).hits().size());
     }

@@ -140,7 +140,7 @@ class ServerEmbeddingIT {
     var collection = node.client().collection(model);
     collection.create(
         CollectionOptions.vectors(2, DistanceMetric.EUCLIDEAN)
-            .withEmbedder(new EmbedderConfig(endpoint, model, field)));
+            .withEmbedder(EmbedderConfig.of(endpoint, model).withField(field)));
     return collection.withServerEmbedding();
   }
 

@@ -161,7 +161,7 @@ class EtcdTransportIT {
   @Test
   void aRateLimitRejectsCallsButOnlySlowsStreams() throws Exception {
     Channel bob = withMetadata(anonymous, "authorization", createUser("bob"));
-    cluster.client().admin().auth().setLimits("bob", new UserLimits(2, 0));
+    cluster.client().admin().auth().setLimits("bob", UserLimits.DEFAULT.withRequestsPerSecond(2));
     assertFails(
         Code.RESOURCE_EXHAUSTED,
         "etcdserver: too many requests",

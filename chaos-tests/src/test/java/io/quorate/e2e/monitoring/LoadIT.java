@@ -215,7 +215,7 @@ class LoadIT {
     auth.createRole("narrow", List.of(Grant.keys(Permission.READ, "open/")));
     auth.createUser("denied", List.of("narrow"));
     auth.createUser("limited", List.of("narrow"));
-    auth.setLimits("limited", new UserLimits(1, 0));
+    auth.setLimits("limited", UserLimits.DEFAULT.withRequestsPerSecond(1));
     String denied = auth.createToken("denied", "").secret();
     String limited = auth.createToken("limited", "").secret();
     ClusterNode node = cluster.leader();

@@ -87,7 +87,7 @@ class OutboundProxyIT {
     var collection = cluster.client().collection(name);
     collection.create(
         CollectionOptions.vectors(2, DistanceMetric.EUCLIDEAN)
-            .withEmbedder(new EmbedderConfig(url, "model", "text")));
+            .withEmbedder(EmbedderConfig.of(url, "model")));
     return assertThrows(
             EmbedderFailedException.class,
             () -> collection.withServerEmbedding().insert(Document.of("a").with("text", "x")))

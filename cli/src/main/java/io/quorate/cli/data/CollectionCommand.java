@@ -106,15 +106,13 @@ public final class CollectionCommand extends CommandGroup {
     protected int run(QuorateClient client) {
       var collection = client.collection(name);
       var options =
-          new CollectionOptions(
-              dimension,
-              metric,
-              indexes,
-              texts,
-              Optional.of(language),
-              embedder.get(),
-              search.candidates().orElse(0),
-              search.quantization().orElse(Quantization.AUTO));
+          CollectionOptions.vectors(dimension, metric)
+              .withIndexes(indexes.toArray(String[]::new))
+              .withTextFields(texts.toArray(String[]::new))
+              .withLanguage(language)
+              .withCandidates(search.candidates().orElse(0))
+              .withQuantization(search.quantization().orElse(Quantization.AUTO));
+      options = embedder.get().map(options::withEmbedder).orElse(options);
       print(
           output(), ifNotExists ? collection.createIfAbsent(options) : collection.create(options));
       return ExitCode.OK;
@@ -166,13 +164,18 @@ public final class CollectionCommand extends CommandGroup {
         throw usage("--embedder and --remove-embedder are mutually exclusive");
       }
       var changes =
-          new CollectionChanges(
-              add,
-              drop,
-              embedder.get(),
-              removeEmbedder,
-              search.candidates(),
-              search.quantization());
+          CollectionChanges.NONE
+              .withAddedIndexes(add.toArray(String[]::new))
+              .withDroppedIndexes(drop.toArray(String[]::new));
+      if (removeEmbedder) {
+        if (embedder.get().isPresent()) throw usage("the embedder cannot be both set and removed");
+        changes = changes.withoutEmbedder();
+      }
+      changes = embedder.get().map(changes::withEmbedder).orElse(changes);
+      changes = search.quantization().map(changes::withQuantization).orElse(changes);
+      if (search.candidates().isPresent()) {
+        changes = changes.withCandidates(search.candidates().getAsInt());
+      }
       if (changes.equals(CollectionChanges.NONE)) {
         throw usage(
             "specify --add-index, --drop-index, --candidates, --quantization, --embedder or"
@@ -388,10 +391,8 @@ public final class CollectionCommand extends CommandGroup {
     Optional<EmbedderConfig> get() {
       if (url != null) {
         return Optional.of(
-            new EmbedderConfig(
-                url,
-                Objects.requireNonNullElse(model, ""),
-                Objects.requireNonNullElse(field, "text")));
+            EmbedderConfig.of(url, Objects.requireNonNullElse(model, ""))
+                .withField(Objects.requireNonNullElse(field, "text")));
       }
       if (model != null || field != null) {
         throw CommandFailure.usage("--model and --embed-field need --embedder");

@@ -35,7 +35,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalDouble;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -406,11 +405,11 @@ public final class DocCommand extends CommandGroup {
     @Override
     protected int run(QuorateClient client) {
       var predicate = filter == null ? Filter.all() : DocumentParser.filter(filter);
-      var found =
-          read.applyTo(client.collection(collection))
-              .query(
-                  new DocumentQuery(
-                      predicate, orderBy, descending, limit, page, vectors, false, explain));
+      var query = DocumentQuery.where(predicate).withLimit(limit).after(page);
+      query = descending ? query.descending(orderBy) : query.ascending(orderBy);
+      if (vectors) query = query.withVectors();
+      if (explain) query = query.withExplanation();
+      var found = read.applyTo(client.collection(collection)).query(query);
       var explanation = found.explanation().map(ApiRecords::explanation).orElse(null);
       var documents = found.documents().stream().map(ApiRecords::document).toList();
       if (output().json()) {
@@ -537,19 +536,17 @@ public final class DocCommand extends CommandGroup {
       }
       if (!(textWeight > 0)) throw usage("--text-weight must be greater than 0");
       var options =
-          new SearchOptions(
-              k,
-              filter == null ? Filter.all() : DocumentParser.filter(filter),
-              false,
-              exact,
-              fields,
-              operator == Operator.AND,
-              textWeight,
-              idsOnly,
-              candidates,
-              explain,
-              offset,
-              minScore == null ? OptionalDouble.empty() : OptionalDouble.of(minScore));
+          SearchOptions.nearest(k)
+              .where(filter == null ? Filter.all() : DocumentParser.filter(filter))
+              .inFields(fields.toArray(String[]::new))
+              .withTextWeight(textWeight)
+              .withCandidates(candidates)
+              .withOffset(offset);
+      if (exact) options = options.withExactSearch();
+      if (operator == Operator.AND) options = options.withAllTerms();
+      if (idsOnly) options = options.withIdsOnly();
+      if (explain) options = options.withExplanation();
+      if (minScore != null) options = options.withMinScore(minScore);
       var found =
           serverText != null
               ? target.searchSimilar(serverText.text(), text, options)

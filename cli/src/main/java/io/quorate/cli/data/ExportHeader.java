@@ -13,7 +13,6 @@ import io.quorate.server.security.EmbedderUrls;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,7 +31,7 @@ record ExportHeader(
     List<String> indexes,
     List<String> textFields,
     @Nullable String language,
-    @Nullable EmbedderConfig embedder,
+    @Nullable Embedder embedder,
     int candidates,
     CollectionRoutes.Quantization quantization,
     long documents,
@@ -41,6 +40,8 @@ record ExportHeader(
   static final String MARKER = "quorate_export";
 
   private static final int FORMAT = 1;
+
+  record Embedder(String url, String model, String field) {}
 
   static ExportHeader of(CollectionInfo info, long revision) {
     var options = info.options();
@@ -52,7 +53,11 @@ record ExportHeader(
         options.indexes(),
         options.textFields(),
         options.language().orElse(null),
-        options.embedder().filter(it -> !it.url().equals(EmbedderUrls.HIDDEN)).orElse(null),
+        options
+            .embedder()
+            .filter(it -> !it.url().equals(EmbedderUrls.HIDDEN))
+            .map(it -> new Embedder(it.url(), it.model(), it.field()))
+            .orElse(null),
         options.candidates(),
         CollectionRoutes.Quantization.valueOf(options.quantization().name()),
         info.documents(),
@@ -75,14 +80,16 @@ record ExportHeader(
   }
 
   CollectionOptions toOptions() {
-    return new CollectionOptions(
-        dimension,
-        DistanceMetric.valueOf(metric.name()),
-        indexes,
-        textFields,
-        Optional.ofNullable(language),
-        Optional.ofNullable(embedder),
-        candidates,
-        Quantization.valueOf(quantization.name()));
+    var options =
+        CollectionOptions.vectors(dimension, DistanceMetric.valueOf(metric.name()))
+            .withIndexes(indexes.toArray(String[]::new))
+            .withTextFields(textFields.toArray(String[]::new))
+            .withLanguage(language == null ? "" : language)
+            .withCandidates(candidates)
+            .withQuantization(Quantization.valueOf(quantization.name()));
+    return embedder == null
+        ? options
+        : options.withEmbedder(
+            EmbedderConfig.of(embedder.url(), embedder.model()).withField(embedder.field()));
   }
 }

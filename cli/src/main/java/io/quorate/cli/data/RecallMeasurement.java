@@ -88,7 +88,7 @@ final class RecallMeasurement {
     var defaultCount = probe.explanations.getLast().candidates();
     var all = new ArrayList<>(List.of(new Series(options)));
     candidates.stream()
-        .map(count -> Math.max(count, options.k()))
+        .map(count -> Math.max(count, options.limit()))
         .distinct()
         .filter(count -> count != defaultCount)
         .forEach(count -> all.add(new Series(options.withCandidates(count))));

@@ -7,7 +7,6 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.ReplicationSettings;
 import io.quorate.proto.v1.ReplicationConfigured;
 import java.time.Duration;
-import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -76,18 +75,16 @@ final class ReplicationConfigureCommand extends ClientCommand {
 
   @Override
   protected int run(QuorateClient client) {
-    var message =
-        client
-            .replication()
-            .configure(
-                address,
-                new ReplicationSettings(
-                    role.name().toLowerCase(Locale.ROOT),
-                    bind,
-                    primary,
-                    heartbeat,
-                    logSize,
-                    reconnect));
+    if (role == Role.PRIMARY && !primary.isEmpty()) throw usage("--primary needs --role replica");
+    var settings =
+        (role == Role.PRIMARY
+                ? ReplicationSettings.primary()
+                : ReplicationSettings.replicaOf(primary))
+            .withBindAddress(bind)
+            .withHeartbeatInterval(heartbeat)
+            .withLogSize(logSize)
+            .withReconnectInterval(reconnect);
+    var message = client.replication().configure(address, settings);
     if (output().json()) {
       output().response(lastReply(ReplicationConfigured.class));
     } else {

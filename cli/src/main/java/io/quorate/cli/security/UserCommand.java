@@ -166,9 +166,9 @@ final class UserCommand extends CommandGroup {
               .findFirst()
               .orElse(UserLimits.DEFAULT);
       var limits =
-          new UserLimits(
-              rate == null ? current.requestsPerSecond() : rate,
-              streams == null ? current.maxStreams() : streams);
+          current
+              .withRequestsPerSecond(rate == null ? current.requestsPerSecond() : rate)
+              .withMaxStreams(streams == null ? current.maxStreams() : streams);
       auth.setLimits(user, limits);
       return "Set the limits of user %s: requests per second %s, streams %s."
           .formatted(user, limit(limits.requestsPerSecond()), limit(limits.maxStreams()));

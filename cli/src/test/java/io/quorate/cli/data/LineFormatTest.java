@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.Bytes;
+import java.time.Duration;
+import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,7 +25,8 @@ class LineFormatTest {
       var value = i % 3 == 0 ? Bytes.utf8("line\nline\\" + i) : bytes(random);
       var plain = new KeyValueSource.Pair(7, key, value);
       var expected = i % 5 == 0 ? plain.withTtlMs(i + 1) : plain;
-      var pair = format.read("f", 7, format.write(key, value, expected.options().ttl()));
+      var ttl = i % 5 == 0 ? Optional.of(Duration.ofMillis(i + 1)) : Optional.<Duration>empty();
+      var pair = format.read("f", 7, format.write(key, value, ttl));
       assertEquals(expected, pair, "seed 11, pair " + i);
     }
   }

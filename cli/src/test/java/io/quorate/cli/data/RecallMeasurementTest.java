@@ -61,7 +61,7 @@ class RecallMeasurementTest {
     var measurement =
         new RecallMeasurement(
             (_, options) ->
-                options.exact()
+                options.equals(options.withExactSearch())
                     ? result("n1", Method.EXACT_SCAN, exact)
                     : approximate.apply(options),
             SearchOptions.nearest(3),

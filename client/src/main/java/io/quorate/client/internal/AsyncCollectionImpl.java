@@ -12,13 +12,12 @@ import io.quorate.client.DocumentPage;
 import io.quorate.client.DocumentQuery;
 import io.quorate.client.ExplainedCount;
 import io.quorate.client.Filter;
-import io.quorate.client.Op;
-import io.quorate.client.Precondition;
 import io.quorate.client.ReadPreference;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
 import io.quorate.client.WriteConcern;
 import io.quorate.client.WriteDocumentsResult;
+import io.quorate.proto.v1.Precondition;
 import io.quorate.proto.v1.PutDocuments;
 import java.time.Duration;
 import java.util.List;
@@ -26,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Implements the asynchronous collection API on top of {@link DocumentCalls}. Thread-safe. */
 record AsyncCollectionImpl(ClientContext context, DocumentCalls calls, CallOptions callOptions)
@@ -155,23 +155,23 @@ record AsyncCollectionImpl(ClientContext context, DocumentCalls calls, CallOptio
       float[] vector, String text, SearchOptions options) {
     return run(
         4L * vector.length + text.length(),
-        scope -> calls.search(callOptions, vector, text, options, scope));
+        scope -> calls.search(callOptions, vector, text, DocumentCalls.request(options), scope));
   }
 
   private CompletableFuture<WriteDocumentsResult> put(
-      List<Document> documents, Precondition precondition) {
+      List<Document> documents, @Nullable Precondition precondition) {
     PutDocuments put = DocumentCodec.put(calls.name(), documents);
     return run(put.getSerializedSize(), scope -> calls.put(callOptions, put, precondition, scope));
   }
 
   @Override
   public CompletableFuture<WriteDocumentsResult> insert(List<Document> documents) {
-    return put(documents, new Precondition(true, 0, 0, 0));
+    return put(documents, DocumentCalls.ABSENT);
   }
 
   @Override
   public CompletableFuture<WriteDocumentsResult> upsert(List<Document> documents) {
-    return put(documents, Precondition.NONE);
+    return put(documents, null);
   }
 
   @Override
@@ -182,13 +182,13 @@ record AsyncCollectionImpl(ClientContext context, DocumentCalls calls, CallOptio
   @Override
   public CompletableFuture<WriteDocumentsResult> replaceIfRevision(
       Document document, long revision) {
-    return put(List.of(document), Precondition.NONE.withRevision(revision));
+    return put(List.of(document), DocumentCalls.hasRevision(revision));
   }
 
   @Override
   public CompletableFuture<WriteDocumentsResult> updateMetadata(
       List<String> ids, Map<String, ?> set, List<String> remove) {
-    var update = DocumentCodec.update(new Op.UpdateDocuments(calls.name(), ids, set, remove));
+    var update = DocumentCodec.update(calls.name(), ids, set, remove);
     return run(update.getSerializedSize(), scope -> calls.update(callOptions, update, scope));
   }
 

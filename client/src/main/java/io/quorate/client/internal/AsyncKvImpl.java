@@ -75,13 +75,14 @@ record AsyncKvImpl(ClientContext context, KvCalls kv, CallOptions callOptions) i
 
   @Override
   public CompletableFuture<GetResult> get(Bytes key, long revision) {
-    KvCalls.requirePastRevision(revision);
+    Ranges.atLeast("revision", revision, 1); // 0 would read the current state.
+
     return run(key.size(), scope -> kv.getAt(callOptions, key, revision, scope));
   }
 
   @Override
   public CompletableFuture<MultiGetResult> multiGet(List<Bytes> keys) {
-    return run(RequestSizeEstimator.of(keys), scope -> kv.multiGet(callOptions, keys, scope));
+    return run(KvCalls.size(keys), scope -> kv.multiGet(callOptions, keys, scope));
   }
 
   @Override
@@ -110,24 +111,24 @@ record AsyncKvImpl(ClientContext context, KvCalls kv, CallOptions callOptions) i
 
   @Override
   public CompletableFuture<ScanPage> scanPage(ScanOptions options) {
-    return run(options.start().size(), scope -> kv.scanPage(callOptions, options, null, scope));
+    return run(KvCalls.size(options), scope -> kv.scanPage(callOptions, options, null, scope));
   }
 
   @Override
   public CompletableFuture<ScanPage> scanPage(ScanOptions options, String page) {
     var token = PageToken.parse(page);
-    return run(options.start().size(), scope -> kv.scanPage(callOptions, options, token, scope));
+    return run(KvCalls.size(options), scope -> kv.scanPage(callOptions, options, token, scope));
   }
 
   @Override
   public CompletableFuture<CountResult> count(ScanOptions options) {
-    return run(options.start().size(), scope -> kv.count(callOptions, options, scope));
+    return run(KvCalls.size(options), scope -> kv.count(callOptions, options, scope));
   }
 
   @Override
   public CompletableFuture<TransactionResult> transaction(Transaction transaction) {
     return run(
-        RequestSizeEstimator.of(transaction),
+        ProtoEncoder.transaction(transaction).getSerializedSize(),
         scope -> kv.transaction(callOptions, transaction, scope));
   }
 

@@ -39,13 +39,6 @@ final class AuthCodec {
     return role.build();
   }
 
-  static io.quorate.proto.v1.UserLimits limits(UserLimits limits) {
-    return io.quorate.proto.v1.UserLimits.newBuilder()
-        .setRequestsPerSecond(limits.requestsPerSecond())
-        .setMaxStreams(limits.maxStreams())
-        .build();
-  }
-
   static CallerIdentity identity(WhoAmIReply reply) {
     return new AdminResults.CallerIdentity(
         reply.getName(),
@@ -75,8 +68,9 @@ final class AuthCodec {
     return new AdminResults.AuthUser(
         user.getName(),
         user.getRolesList(),
-        new UserLimits(
-            saturated(limits.getRequestsPerSecond()), saturated(limits.getMaxStreams())));
+        UserLimits.DEFAULT
+            .withRequestsPerSecond(saturated(limits.getRequestsPerSecond()))
+            .withMaxStreams(saturated(limits.getMaxStreams())));
   }
 
   private static int saturated(int unsigned) {

@@ -76,7 +76,10 @@ record AuthImpl(UnaryRpcClient unary, Duration timeout) implements Auth {
   public void setLimits(String user, UserLimits limits) {
     change(
         AuthChange.newBuilder()
-            .setSetLimits(AuthUser.newBuilder().setName(user).setLimits(AuthCodec.limits(limits))));
+            .setSetLimits(
+                AuthUser.newBuilder()
+                    .setName(user)
+                    .setLimits((io.quorate.proto.v1.UserLimits) limits.content)));
   }
 
   @Override

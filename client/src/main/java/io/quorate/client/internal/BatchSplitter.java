@@ -231,10 +231,8 @@ final class BatchSplitter<T, R> {
   }
 
   static Transaction transaction(List<Map.Entry<Bytes, Bytes>> entries) {
-    return new Transaction(
-        List.of(),
-        entries.stream().map(entry -> Op.put(entry.getKey(), entry.getValue())).toList(),
-        List.of());
+    var puts = entries.stream().map(entry -> Op.put(entry.getKey(), entry.getValue()));
+    return Transaction.when().then(puts.toArray(Op[]::new));
   }
 
   static Optional<WriteInfo> lastWrite(List<TransactionResult> parts) {

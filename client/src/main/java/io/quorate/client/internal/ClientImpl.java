@@ -61,12 +61,13 @@ public final class ClientImpl implements QuorateClient {
     var tracer = CallTracer.of(openTelemetry, listener);
     // Open the operation history file first, so that no threads are leaked if the file cannot be
     // opened.
-    var history = recording == null ? null : RecordedKvCalls.openHistory(recording, settings);
+    var recorded = recording == null ? null : (HistorySettings) recording.content;
+    var history = recorded == null ? null : RecordedKvCalls.openHistory(recorded, settings);
     context = new ClientContext(settings, security, callbacks, tracer);
     kvCalls =
-        recording == null || history == null
+        recorded == null || history == null
             ? new KvCalls(context)
-            : new RecordedKvCalls(context, history, recording.file());
+            : new RecordedKvCalls(context, history, recorded.file());
     callOptions = CallOptions.of(settings);
     unary = new UnaryRpcClient(context);
   }

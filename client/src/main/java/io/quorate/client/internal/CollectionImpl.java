@@ -14,8 +14,6 @@ import io.quorate.client.DocumentPage;
 import io.quorate.client.DocumentQuery;
 import io.quorate.client.ExplainedCount;
 import io.quorate.client.Filter;
-import io.quorate.client.Op;
-import io.quorate.client.Precondition;
 import io.quorate.client.ReadPreference;
 import io.quorate.client.ResultTooLargeException;
 import io.quorate.client.SearchOptions;
@@ -23,6 +21,7 @@ import io.quorate.client.SearchResult;
 import io.quorate.client.WatchBuilder;
 import io.quorate.client.WriteConcern;
 import io.quorate.client.WriteDocumentsResult;
+import io.quorate.proto.v1.Precondition;
 import io.quorate.proto.v1.PutDocuments;
 import io.quorate.proto.v1.WatchRequest;
 import java.time.Duration;
@@ -33,6 +32,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Implements the blocking collection API on top of {@link DocumentCalls}. Thread-safe. */
 record CollectionImpl(ClientContext context, DocumentCalls calls, CallOptions callOptions)
@@ -172,21 +172,9 @@ record CollectionImpl(ClientContext context, DocumentCalls calls, CallOptions ca
     try {
       return search(vector, options);
     } catch (ResultTooLargeException e) {
-      var idsOnly =
-          new SearchOptions(
-              options.k(),
-              options.filter(),
-              false,
-              options.exact(),
-              List.of(),
-              false,
-              1,
-              true,
-              options.candidates(),
-              options.explain(),
-              options.offset(),
-              options.minScore());
-      return withDocuments(search(vector, idsOnly));
+      var idsOnly = DocumentCalls.request(options).setVectors(false).setIdsOnly(true);
+      return withDocuments(
+          run(4L * vector.length, scope -> calls.search(callOptions, vector, "", idsOnly, scope)));
     }
   }
 
@@ -224,22 +212,22 @@ record CollectionImpl(ClientContext context, DocumentCalls calls, CallOptions ca
   public SearchResult search(float[] vector, String text, SearchOptions options) {
     return run(
         4L * vector.length + text.length(),
-        scope -> calls.search(callOptions, vector, text, options, scope));
+        scope -> calls.search(callOptions, vector, text, DocumentCalls.request(options), scope));
   }
 
-  private WriteDocumentsResult put(List<Document> documents, Precondition precondition) {
+  private WriteDocumentsResult put(List<Document> documents, @Nullable Precondition precondition) {
     PutDocuments put = DocumentCodec.put(calls.name(), documents);
     return run(put.getSerializedSize(), scope -> calls.put(callOptions, put, precondition, scope));
   }
 
   @Override
   public WriteDocumentsResult insert(List<Document> documents) {
-    return put(documents, new Precondition(true, 0, 0, 0));
+    return put(documents, DocumentCalls.ABSENT);
   }
 
   @Override
   public WriteDocumentsResult upsert(List<Document> documents) {
-    return put(documents, Precondition.NONE);
+    return put(documents, null);
   }
 
   @Override
@@ -249,13 +237,13 @@ record CollectionImpl(ClientContext context, DocumentCalls calls, CallOptions ca
 
   @Override
   public WriteDocumentsResult replaceIfRevision(Document document, long revision) {
-    return put(List.of(document), Precondition.NONE.withRevision(revision));
+    return put(List.of(document), DocumentCalls.hasRevision(revision));
   }
 
   @Override
   public WriteDocumentsResult updateMetadata(
       List<String> ids, Map<String, ?> set, List<String> remove) {
-    var update = DocumentCodec.update(new Op.UpdateDocuments(calls.name(), ids, set, remove));
+    var update = DocumentCodec.update(calls.name(), ids, set, remove);
     return run(update.getSerializedSize(), scope -> calls.update(callOptions, update, scope));
   }
 

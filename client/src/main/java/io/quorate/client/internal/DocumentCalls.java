@@ -1,6 +1,5 @@
 package io.quorate.client.internal;
 
-import com.google.protobuf.ByteString;
 import io.quorate.client.CollectionChanges;
 import io.quorate.client.CollectionInfo;
 import io.quorate.client.CollectionOptions;
@@ -15,12 +14,13 @@ import io.quorate.client.ExplainedCount;
 import io.quorate.client.Filter;
 import io.quorate.client.OpResult;
 import io.quorate.client.Outcome;
-import io.quorate.client.Precondition;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.Quantization;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
 import io.quorate.client.WriteDocumentsResult;
+import io.quorate.proto.v1.AlterCollection;
+import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.CountDocuments;
 import io.quorate.proto.v1.CreateCollection;
 import io.quorate.proto.v1.DeleteDocuments;
@@ -30,6 +30,7 @@ import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.GetDocuments;
 import io.quorate.proto.v1.ListCollections;
 import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.Precondition;
 import io.quorate.proto.v1.PutDocuments;
 import io.quorate.proto.v1.QueryDocuments;
 import io.quorate.proto.v1.ReadReply;
@@ -43,6 +44,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements the operations on a collection and its documents. The returned futures complete on the
@@ -52,6 +54,8 @@ import java.util.function.Supplier;
  * @param embed whether puts ask the server to compute missing vectors
  */
 record DocumentCalls(KvCalls kv, String name, boolean embed) {
+  static final Precondition ABSENT = Precondition.newBuilder().setAbsent(true).build();
+
   private static final DeleteDocumentsResult NONE_DELETED =
       new Results.DeleteDocumentsResult(0, Optional.empty());
 
@@ -89,8 +93,8 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
 
   CompletableFuture<CollectionInfo> create(
       CallOptions callOptions, CollectionOptions options, CallScope scope) {
-    var create =
-        CreateCollection.newBuilder().setCollection(DocumentCodec.collection(name, options));
+    var collection = ((Collection) options.content).toBuilder().setName(name);
+    var create = CreateCollection.newBuilder().setCollection(collection);
     return change(callOptions, Operation.newBuilder().setCreateCollection(create), scope);
   }
 
@@ -165,7 +169,7 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
 
   CompletableFuture<CollectionInfo> alter(
       CallOptions callOptions, CollectionChanges changes, CallScope scope) {
-    var alter = DocumentCodec.alter(name, changes);
+    var alter = ((AlterCollection) changes.content).toBuilder().setName(name);
     return change(callOptions, Operation.newBuilder().setAlterCollection(alter), scope);
   }
 
@@ -194,9 +198,14 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
   }
 
   CompletableFuture<WriteDocumentsResult> put(
-      CallOptions callOptions, PutDocuments documents, Precondition precondition, CallScope scope) {
+      CallOptions callOptions,
+      PutDocuments documents,
+      @Nullable Precondition precondition,
+      CallScope scope) {
     var put = documents.toBuilder().setEmbed(embed);
-    ProtoEncoder.precondition(precondition).ifPresent(put::setPrecondition);
+    if (precondition != null) {
+      put.setPrecondition(precondition);
+    }
     return kv.write(callOptions, Operation.newBuilder().setPutDocuments(put).build(), scope)
         .thenApply(
             written ->
@@ -213,7 +222,11 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
           "version must be at least 1; found %d. Pass the version of the document that was read, not of a modified copy"
               .formatted(version));
     }
-    return new Precondition(false, version, 0, 0);
+    return Precondition.newBuilder().setVersion(version).build();
+  }
+
+  static Precondition hasRevision(long revision) {
+    return Precondition.newBuilder().setRevision(Ranges.atLeast("revision", revision, 1)).build();
   }
 
   CompletableFuture<WriteDocumentsResult> update(
@@ -374,17 +387,7 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
 
   CompletableFuture<DocumentPage> query(
       CallOptions callOptions, DocumentQuery query, CallScope scope) {
-    var message =
-        QueryDocuments.newBuilder()
-            .setCollection(name)
-            .setFilter(DocumentCodec.fields(query.filter().json()))
-            .setOrderBy(query.orderBy())
-            .setDescending(query.descending())
-            .setLimit(query.limit())
-            .setPage(ByteString.copyFrom(Base64.getUrlDecoder().decode(query.page())))
-            .setVectors(query.vectors())
-            .setIdsOnly(query.idsOnly())
-            .setExplain(query.explain());
+    var message = ((QueryDocuments) query.content).toBuilder().setCollection(name);
     return kv.read(callOptions, ReadRequest.newBuilder().setQueryDocuments(message), scope)
         .thenApply(DocumentCalls::page);
   }
@@ -393,13 +396,12 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
       CallOptions callOptions,
       float[] vector,
       String text,
-      SearchOptions options,
+      SearchDocuments.Builder search,
       CallScope scope) {
-    var search = SearchDocuments.newBuilder();
     for (var number : vector) {
       search.addVector(number);
     }
-    return search(callOptions, search.setText(text), options, scope);
+    return search(callOptions, search.setText(text), scope);
   }
 
   CompletableFuture<SearchResult> searchSimilar(
@@ -407,29 +409,16 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
     if (query.isEmpty()) {
       throw new IllegalArgumentException("the query must not be empty");
     }
-    var search = SearchDocuments.newBuilder().setEmbedText(query).setText(text);
-    return search(callOptions, search, options, scope);
+    return search(callOptions, request(options).setEmbedText(query).setText(text), scope);
+  }
+
+  static SearchDocuments.Builder request(SearchOptions options) {
+    return ((SearchDocuments) options.content).toBuilder();
   }
 
   private CompletableFuture<SearchResult> search(
-      CallOptions callOptions,
-      SearchDocuments.Builder search,
-      SearchOptions options,
-      CallScope scope) {
-    search
-        .setCollection(name)
-        .setK(options.k())
-        .setOffset(options.offset())
-        .setFilter(DocumentCodec.fields(options.filter().json()))
-        .setVectors(options.vectors())
-        .setIdsOnly(options.idsOnly())
-        .setExact(options.exact())
-        .setCandidates(options.candidates())
-        .setExplain(options.explain())
-        .addAllTextFields(options.textFields())
-        .setMatchAllTerms(options.allTerms())
-        .setTextWeight(options.textWeight());
-    options.minScore().ifPresent(search::setMinScore);
+      CallOptions callOptions, SearchDocuments.Builder search, CallScope scope) {
+    search.setCollection(name);
     return kv.read(callOptions, ReadRequest.newBuilder().setSearchDocuments(search), scope)
         .thenApply(
             reply ->

@@ -1,18 +1,13 @@
 package io.quorate.client.internal;
 
-import io.quorate.client.CollectionChanges;
 import io.quorate.client.CollectionInfo;
 import io.quorate.client.CollectionOptions;
-import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
-import io.quorate.client.EmbedderConfig;
-import io.quorate.client.Op;
 import io.quorate.client.Quantization;
 import io.quorate.client.QueryExplanation;
 import io.quorate.client.ResponseHeader;
 import io.quorate.client.SearchExplanation;
 import io.quorate.client.SearchResult;
-import io.quorate.proto.v1.AlterCollection;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
@@ -40,73 +35,27 @@ public final class DocumentCodec {
 
   private DocumentCodec() {}
 
-  static Collection collection(String name, CollectionOptions options) {
-    var collection = Collection.newBuilder();
-    options.embedder().map(DocumentCodec::embedder).ifPresent(collection::setEmbedder);
-    return collection
-        .setName(name)
-        .setDimension(options.dimension())
-        .setMetric(io.quorate.proto.v1.DistanceMetric.valueOf(options.metric().name()))
-        .addAllIndexes(options.indexes())
-        .addAllTextFields(options.textFields())
-        .setLanguage(options.language().orElse(""))
-        .setCandidates(options.candidates())
-        .setQuantization(quantization(options.quantization()))
-        .build();
-  }
-
-  static AlterCollection alter(String name, CollectionChanges changes) {
-    var alter =
-        AlterCollection.newBuilder()
-            .setName(name)
-            .addAllAddIndexes(changes.addIndexes())
-            .addAllDropIndexes(changes.dropIndexes());
-    changes.embedder().map(DocumentCodec::embedder).ifPresent(alter::setEmbedder);
-    if (changes.removeEmbedder()) {
-      alter.setEmbedder(io.quorate.proto.v1.EmbedderConfig.getDefaultInstance());
-    }
-    changes.candidates().ifPresent(alter::setCandidates);
-    changes.quantization().map(DocumentCodec::quantization).ifPresent(alter::setQuantization);
-    return alter.build();
-  }
-
-  private static io.quorate.proto.v1.Quantization quantization(Quantization quantization) {
+  public static io.quorate.proto.v1.Quantization quantization(Quantization quantization) {
     return io.quorate.proto.v1.Quantization.valueOf("QUANTIZATION_" + quantization.name());
   }
 
-  private static io.quorate.proto.v1.EmbedderConfig embedder(EmbedderConfig embedder) {
-    return io.quorate.proto.v1.EmbedderConfig.newBuilder()
-        .setUrl(embedder.url())
-        .setModel(embedder.model())
-        .setField(embedder.field())
-        .build();
-  }
-
   static CollectionInfo collection(Collection collection) {
-    var metric =
-        switch (collection.getMetric()) {
-          case DOT -> DistanceMetric.DOT;
-          case EUCLIDEAN -> DistanceMetric.EUCLIDEAN;
-          case COSINE, UNRECOGNIZED -> DistanceMetric.COSINE;
-        };
-    var embedder = collection.getEmbedder();
+    var options =
+        Collection.newBuilder()
+            .setDimension(collection.getDimension())
+            .setMetricValue(collection.getMetricValue())
+            .addAllIndexes(collection.getIndexesList())
+            .addAllTextFields(collection.getTextFieldsList())
+            .setLanguage(collection.getLanguage())
+            .setCandidates(collection.getCandidates())
+            .setQuantizationValue(collection.getQuantizationValue());
+    if (collection.hasEmbedder()) {
+      options.setEmbedder(collection.getEmbedder());
+    }
+    WrappedValue prototype = CollectionOptions.documents();
     return new Results.CollectionInfo(
         collection.getName(),
-        new CollectionOptions(
-            collection.getDimension(),
-            metric,
-            collection.getIndexesList(),
-            collection.getTextFieldsList(),
-            Optional.of(collection.getLanguage()),
-            collection.hasEmbedder()
-                ? Optional.of(
-                    new EmbedderConfig(embedder.getUrl(), embedder.getModel(), embedder.getField()))
-                : Optional.empty(),
-            collection.getCandidates(),
-            switch (collection.getQuantization()) {
-              case QUANTIZATION_OFF -> Quantization.OFF;
-              case QUANTIZATION_AUTO, UNRECOGNIZED -> Quantization.AUTO;
-            }),
+        (CollectionOptions) prototype.wrap(options.build()),
         collection.getAnalyzer(),
         collection.getCreateRevision(),
         collection.getDocuments(),
@@ -126,7 +75,7 @@ public final class DocumentCodec {
             : Optional.empty());
   }
 
-  static PutDocuments put(String collection, List<Document> documents) {
+  public static PutDocuments put(String collection, List<Document> documents) {
     var put = PutDocuments.newBuilder().setCollection(collection);
     for (var document : documents) {
       if (document.vectorOmitted() || document.metadataOmitted()) {
@@ -144,18 +93,24 @@ public final class DocumentCodec {
     return put.build();
   }
 
-  static UpdateDocuments update(Op.UpdateDocuments update) {
+  public static UpdateDocuments update(
+      String collection, List<String> ids, Map<String, ?> set, List<String> unset) {
     var message =
         UpdateDocuments.newBuilder()
-            .setCollection(update.collection())
-            .addAllIds(ids(update.ids()))
-            .setSet(fields(update.set()));
-    update.remove().forEach(path -> message.addUnset(requireValidUnicode("a field name", path)));
+            .setCollection(collection)
+            .addAllIds(ids(ids))
+            .setSet(fields(MetadataValues.metadata(set)));
+    for (var path : unset) {
+      if (set.containsKey(path)) {
+        throw new IllegalArgumentException("field \"" + path + "\" is both set and removed");
+      }
+      message.addUnset(requireValidUnicode("a field name", path));
+    }
     return message.build();
   }
 
   /** Validates document IDs before they are sent to the server. */
-  static List<String> ids(List<String> ids) {
+  public static List<String> ids(List<String> ids) {
     return ids.stream().map(id -> requireValidUnicode("a document ID", id)).toList();
   }
 

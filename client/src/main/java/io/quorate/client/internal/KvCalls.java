@@ -25,7 +25,6 @@ import io.quorate.client.Transaction;
 import io.quorate.client.TransactionResult;
 import io.quorate.client.WriteInfo;
 import io.quorate.client.WriteLostException;
-import io.quorate.proto.v1.Delete;
 import io.quorate.proto.v1.Get;
 import io.quorate.proto.v1.MultiGet;
 import io.quorate.proto.v1.Operation;
@@ -58,11 +57,7 @@ class KvCalls {
 
   CompletableFuture<PutResult> put(
       CallOptions callOptions, Bytes key, Bytes value, PutOptions options, CallScope scope) {
-    var put =
-        ProtoEncoder.put(key, value, options.ttl())
-            .setLeaseId(options.leaseId())
-            .setReturnPrevious(options.returnPrevious());
-    ProtoEncoder.precondition(options.precondition()).ifPresent(put::setPrecondition);
+    var put = ProtoEncoder.put(key, value, options);
     return write(callOptions, Operation.newBuilder().setPut(put).build(), scope)
         .thenApply(
             written -> {
@@ -80,11 +75,7 @@ class KvCalls {
 
   CompletableFuture<DeleteResult> delete(
       CallOptions callOptions, Bytes key, DeleteOptions options, CallScope scope) {
-    var delete =
-        Delete.newBuilder()
-            .setKey(ProtoEncoder.bytes(key))
-            .setReturnPrevious(options.returnPrevious());
-    ProtoEncoder.precondition(options.precondition()).ifPresent(delete::setPrecondition);
+    var delete = ProtoEncoder.delete(key, options);
     return write(callOptions, Operation.newBuilder().setDelete(delete).build(), scope)
         .thenApply(
             written -> {
@@ -295,13 +286,13 @@ class KvCalls {
     return getAt(callOptions, key, 0, scope);
   }
 
-  /**
-   * Rejects 0, the revision of a write that changed nothing, which would read the current state.
-   */
-  static void requirePastRevision(long revision) {
-    if (revision < 1) {
-      throw new IllegalArgumentException("revision must be at least 1; found " + revision);
-    }
+  /** Returns the size of the keys, for {@link InFlightLimiter}. */
+  static long size(List<Bytes> keys) {
+    return keys.stream().mapToLong(Bytes::size).sum();
+  }
+
+  static long size(ScanOptions options) {
+    return ProtoEncoder.scan(options).getSerializedSize();
   }
 
   /** Reads a key at a revision. It is not recorded, because it would look like a stale read. */

@@ -89,13 +89,14 @@ record KvImpl(ClientContext context, KvCalls kv, CallOptions callOptions) implem
 
   @Override
   public GetResult get(Bytes key, long revision) {
-    KvCalls.requirePastRevision(revision);
+    Ranges.atLeast("revision", revision, 1); // 0 would read the current state.
+
     return run(key.size(), scope -> kv.getAt(callOptions, key, revision, scope));
   }
 
   @Override
   public MultiGetResult multiGet(List<Bytes> keys) {
-    return run(RequestSizeEstimator.of(keys), scope -> kv.multiGet(callOptions, keys, scope));
+    return run(KvCalls.size(keys), scope -> kv.multiGet(callOptions, keys, scope));
   }
 
   @Override
@@ -129,18 +130,18 @@ record KvImpl(ClientContext context, KvCalls kv, CallOptions callOptions) implem
 
   @Override
   public ScanPage scanPage(ScanOptions options) {
-    return run(options.start().size(), scope -> kv.scanPage(callOptions, options, null, scope));
+    return run(KvCalls.size(options), scope -> kv.scanPage(callOptions, options, null, scope));
   }
 
   @Override
   public ScanPage scanPage(ScanOptions options, String page) {
     var token = PageToken.parse(page);
-    return run(options.start().size(), scope -> kv.scanPage(callOptions, options, token, scope));
+    return run(KvCalls.size(options), scope -> kv.scanPage(callOptions, options, token, scope));
   }
 
   @Override
   public CountResult count(ScanOptions options) {
-    return run(options.start().size(), scope -> kv.count(callOptions, options, scope));
+    return run(KvCalls.size(options), scope -> kv.count(callOptions, options, scope));
   }
 
   @Override
@@ -158,7 +159,7 @@ record KvImpl(ClientContext context, KvCalls kv, CallOptions callOptions) implem
   @Override
   public TransactionResult transaction(Transaction transaction) {
     return run(
-        RequestSizeEstimator.of(transaction),
+        ProtoEncoder.transaction(transaction).getSerializedSize(),
         scope -> kv.transaction(callOptions, transaction, scope));
   }
 

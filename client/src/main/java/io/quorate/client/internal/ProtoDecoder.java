@@ -88,16 +88,15 @@ final class ProtoDecoder {
   }
 
   private static WriteConcern concern(Concern concern) {
-    var kind =
+    var stored =
         switch (concern.getKind()) {
-          case ALL -> WriteConcern.Kind.ALL;
-          case MEMBERS -> WriteConcern.Kind.MEMBERS;
-          case LOCAL -> WriteConcern.Kind.LOCAL;
-          case DEFAULT -> WriteConcern.Kind.DEFAULT;
-          case MAJORITY, UNRECOGNIZED -> WriteConcern.Kind.MAJORITY;
+          case ALL -> WriteConcern.ALL;
+          case MEMBERS -> WriteConcern.members(Math.max(1, concern.getMembers()));
+          case LOCAL -> WriteConcern.LOCAL;
+          case DEFAULT -> WriteConcern.DEFAULT;
+          case MAJORITY, UNRECOGNIZED -> WriteConcern.MAJORITY;
         };
-    var members = kind == WriteConcern.Kind.MEMBERS ? Math.max(1, concern.getMembers()) : 0;
-    return new WriteConcern(kind, members, concern.getApplied());
+    return concern.getApplied() ? stored.withApplied() : stored;
   }
 
   /**

@@ -1,5 +1,8 @@
 package io.quorate.client.internal;
 
+import static io.quorate.client.internal.ProtoDecoder.bytes;
+
+import com.google.protobuf.ByteString;
 import io.quorate.client.Bytes;
 import io.quorate.client.ClientSettings;
 import io.quorate.client.ConcernNotMetException;
@@ -8,19 +11,15 @@ import io.quorate.client.DeleteOptions;
 import io.quorate.client.DeleteRangeResult;
 import io.quorate.client.DeleteResult;
 import io.quorate.client.GetResult;
-import io.quorate.client.HistoryRecording;
 import io.quorate.client.KeyValue;
 import io.quorate.client.MultiGetResult;
-import io.quorate.client.Op;
 import io.quorate.client.OpResult;
 import io.quorate.client.Outcome;
-import io.quorate.client.Precondition;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.PutOptions;
 import io.quorate.client.PutResult;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ResponseHeader;
-import io.quorate.client.Transaction;
 import io.quorate.client.TransactionResult;
 import io.quorate.client.WriteInfo;
 import io.quorate.history.BytesEncoder;
@@ -30,6 +29,11 @@ import io.quorate.history.RecordedOperation;
 import io.quorate.history.Recorder;
 import io.quorate.history.RecorderOptions;
 import io.quorate.history.Version;
+import io.quorate.proto.v1.Delete;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.Precondition;
+import io.quorate.proto.v1.Put;
+import io.quorate.proto.v1.Transaction;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -79,7 +83,7 @@ final class RecordedKvCalls extends KvCalls implements AutoCloseable {
     this.file = file;
   }
 
-  static Recorder openHistory(HistoryRecording recording, ClientSettings settings) {
+  static Recorder openHistory(HistorySettings recording, ClientSettings settings) {
     var options =
         new RecorderOptions(recording.sampleRatio(), recording.hashValues(), recording.capacity());
     var session = settings.clientName() + "-" + UUID.randomUUID().toString().substring(0, 8);
@@ -94,11 +98,12 @@ final class RecordedKvCalls extends KvCalls implements AutoCloseable {
   CompletableFuture<PutResult> put(
       CallOptions callOptions, Bytes key, Bytes value, PutOptions options, CallScope scope) {
     var text = value(value);
+    var message = (Put) options.content;
     var put =
-        options.precondition().absent()
+        message.getPrecondition().getAbsent()
             ? invoke(OperationKind.CAS, key, Arrays.asList(null, text))
-            : invoke(OperationKind.WRITE, key, text, expected(options.precondition()));
-    var leased = options.leaseId() != 0 || options.ttl().isPresent() ? leaseExpiry(key) : null;
+            : invoke(OperationKind.WRITE, key, text, expected(message.getPrecondition()));
+    var leased = expires(message) ? leaseExpiry(key) : null;
     return super.put(callOptions, key, value, options, scope)
         .whenComplete(
             (result, failure) -> {
@@ -117,7 +122,8 @@ final class RecordedKvCalls extends KvCalls implements AutoCloseable {
   @Override
   CompletableFuture<DeleteResult> delete(
       CallOptions callOptions, Bytes key, DeleteOptions options, CallScope scope) {
-    var delete = invoke(OperationKind.DELETE, key, null, expected(options.precondition()));
+    var expected = expected(((Delete) options.content).getPrecondition());
+    var delete = invoke(OperationKind.DELETE, key, null, expected);
     return super.delete(callOptions, key, options, scope)
         .whenComplete(
             (result, failure) -> {
@@ -187,9 +193,10 @@ final class RecordedKvCalls extends KvCalls implements AutoCloseable {
 
   @Override
   CompletableFuture<TransactionResult> transaction(
-      CallOptions callOptions, Transaction transaction, CallScope scope) {
+      CallOptions callOptions, io.quorate.client.Transaction request, CallScope scope) {
+    var transaction = ProtoEncoder.transaction(request);
     var steps = leaves(transaction).map(this::step).toList();
-    return super.transaction(callOptions, transaction, scope)
+    return super.transaction(callOptions, request, scope)
         .whenComplete(
             (response, failure) -> {
               var result = response == null ? resultOfUnmetConcern(failure) : response;
@@ -202,28 +209,28 @@ final class RecordedKvCalls extends KvCalls implements AutoCloseable {
   }
 
   /** Returns the operations of all branches, with nested transactions replaced by their own. */
-  private static Stream<Op> leaves(Transaction transaction) {
-    return Stream.concat(leaves(transaction.then()), leaves(transaction.otherwise()));
+  private static Stream<Operation> leaves(Transaction transaction) {
+    return Stream.concat(leaves(transaction.getThenList()), leaves(transaction.getOtherwiseList()));
   }
 
-  private static Stream<Op> leaves(List<Op> branch) {
+  private static Stream<Operation> leaves(List<Operation> branch) {
     return branch.stream()
-        .flatMap(
-            op -> op instanceof Op.Nested nested ? leaves(nested.transaction()) : Stream.of(op));
+        .flatMap(op -> op.hasTransaction() ? leaves(op.getTransaction()) : Stream.of(op));
   }
 
   /** Returns the results of the operations that ran, by their position among the leaves. */
   private static SortedMap<Integer, OpResult> leafResults(
       Transaction transaction, boolean succeeded, List<OpResult> results, int firstPosition) {
     var found = new TreeMap<Integer, OpResult>();
-    var position = firstPosition + (succeeded ? 0 : (int) leaves(transaction.then()).count());
+    var position =
+        firstPosition + (succeeded ? 0 : (int) leaves(transaction.getThenList()).count());
     var remaining = results.iterator();
-    for (var op : succeeded ? transaction.then() : transaction.otherwise()) {
+    for (var op : succeeded ? transaction.getThenList() : transaction.getOtherwiseList()) {
       var result = remaining.next();
-      if (op instanceof Op.Nested nested && result instanceof OpResult.Transaction inner) {
+      if (op.hasTransaction() && result instanceof OpResult.Transaction inner) {
         found.putAll(
-            leafResults(nested.transaction(), inner.succeeded(), inner.results(), position));
-        position += (int) leaves(nested.transaction()).count();
+            leafResults(op.getTransaction(), inner.succeeded(), inner.results(), position));
+        position += (int) leaves(op.getTransaction()).count();
       } else {
         found.put(position++, result);
       }
@@ -236,23 +243,20 @@ final class RecordedKvCalls extends KvCalls implements AutoCloseable {
     var results = leafResults(transaction, outcome.succeeded(), outcome.results(), 0);
     // A key that the transaction creates twice repeats its create revision and versions, so only
     // the steps after its last creation record them.
-    var lastCreation = new HashMap<Bytes, Integer>();
+    var lastCreation = new HashMap<ByteString, Integer>();
     for (var i = 0; i < steps.size(); i++) {
       if (!results.containsKey(i)) {
         steps.get(i).notTaken();
-      } else if (operations.get(i) instanceof Op.Put put
+      } else if (operations.get(i).hasPut()
           && results.get(i) instanceof OpResult.Put done
           && done.version() == 1) {
-        lastCreation.put(put.key(), i);
+        lastCreation.put(operations.get(i).getPut().getKey(), i);
       }
     }
     results.forEach(
         (i, result) -> {
           var operation = operations.get(i);
-          var key =
-              operation instanceof Op.Put put
-                  ? put.key()
-                  : operation instanceof Op.Get get ? get.key() : Bytes.EMPTY;
+          var key = operation.hasPut() ? operation.getPut().getKey() : operation.getGet().getKey();
           done(steps.get(i), result, outcome.write(), i >= lastCreation.getOrDefault(key, 0));
         });
   }
@@ -293,23 +297,29 @@ final class RecordedKvCalls extends KvCalls implements AutoCloseable {
     }
   }
 
-  private Step step(Op operation) {
-    return switch (operation.kind()) {
+  private Step step(Operation operation) {
+    return switch (operation.getKindCase()) {
       case PUT -> {
-        var put = (Op.Put) operation;
-        var leased = put.leaseId() == 0 && put.ttl().isEmpty() ? null : leaseExpiry(put.key());
-        yield new Step(invoke(OperationKind.WRITE, put.key(), value(put.value())), leased);
+        var put = operation.getPut();
+        var key = bytes(put.getKey());
+        var leased = expires(put) ? leaseExpiry(key) : null;
+        yield new Step(invoke(OperationKind.WRITE, key, value(bytes(put.getValue()))), leased);
       }
       case DELETE ->
-          new Step(invoke(OperationKind.DELETE, ((Op.Delete) operation).key(), null), null);
+          new Step(invoke(OperationKind.DELETE, bytes(operation.getDelete().getKey()), null), null);
       case DELETE_RANGE -> {
-        var range = (Op.DeleteRange) operation;
-        yield new Step(range(range.start(), range.end()), null);
+        var range = operation.getDeleteRange();
+        yield new Step(range(bytes(range.getStart()), bytes(range.getEnd())), null);
       }
-      case GET -> new Step(invoke(OperationKind.READ, ((Op.Get) operation).key(), null), null);
-      case NESTED -> throw new AssertionError("a nested transaction is not a leaf");
+      case GET ->
+          new Step(invoke(OperationKind.READ, bytes(operation.getGet().getKey()), null), null);
       case GET_RANGE, PUT_DOCUMENTS, UPDATE_DOCUMENTS, DELETE_DOCUMENTS -> new Step(null, null);
+      default -> throw new AssertionError("cannot record " + operation.getKindCase());
     };
+  }
+
+  private static boolean expires(Put put) {
+    return put.getLeaseId() != 0 || put.hasTtlMs();
   }
 
   private void done(Step step, OpResult result, WriteInfo write, boolean withVersion) {
@@ -424,9 +434,9 @@ final class RecordedKvCalls extends KvCalls implements AutoCloseable {
 
   /** Returns the version that the precondition requires, or null if it requires none. */
   private static @Nullable Version expected(Precondition precondition) {
-    return precondition.version() == 0 && precondition.createRevision() == 0
+    return precondition.getVersion() == 0 && precondition.getCreateRevision() == 0
         ? null
-        : new Version(precondition.createRevision(), precondition.version());
+        : new Version(precondition.getCreateRevision(), precondition.getVersion());
   }
 
   private static Version version(KeyValue kv) {

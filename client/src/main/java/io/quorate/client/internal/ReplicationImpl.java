@@ -60,15 +60,7 @@ record ReplicationImpl(UnaryRpcClient unary, KvImpl kv, Duration timeout) implem
 
   @Override
   public String configure(String endpoint, ReplicationSettings settings) {
-    var request =
-        io.quorate.proto.v1.ReplicationSettings.newBuilder()
-            .setRole(settings.role())
-            .setBindAddress(settings.bindAddress())
-            .setPrimaryAddress(settings.primaryAddress())
-            .setHeartbeatIntervalS(seconds(settings.heartbeatInterval()))
-            .setLogSize(settings.logSize())
-            .setReconnectIntervalS(seconds(settings.reconnectInterval()))
-            .build();
+    var request = (io.quorate.proto.v1.ReplicationSettings) settings.content;
     return unary
         .sendToNode(endpoint, ClusterGrpc.getConfigureReplicationMethod(), request, timeout)
         .getMessage();
@@ -192,13 +184,5 @@ record ReplicationImpl(UnaryRpcClient unary, KvImpl kv, Duration timeout) implem
   @Override
   public void replay(RolledBackRecord lost) {
     RollbackReplay.force(kv, lost, listRollbacks());
-  }
-
-  private static int seconds(Duration interval) {
-    if (interval.isNegative() || !interval.equals(Duration.ofSeconds(interval.toSeconds()))) {
-      throw new IllegalArgumentException(
-          "replication interval must be a non-negative number of whole seconds; found " + interval);
-    }
-    return Math.toIntExact(interval.toSeconds());
   }
 }

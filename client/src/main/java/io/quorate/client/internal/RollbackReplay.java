@@ -9,6 +9,7 @@ import io.quorate.client.KeyValue;
 import io.quorate.client.NotFoundException;
 import io.quorate.client.Op;
 import io.quorate.client.PreconditionFailedException;
+import io.quorate.client.PutOptions;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReplayStatus;
 import io.quorate.client.Rollback;
@@ -488,12 +489,13 @@ final class RollbackReplay {
     if (lost instanceof RolledBackDocument document) {
       return document
           .rolledBack()
-          .<Op>map(found -> Op.upsert(document.collection(), found))
+          .map(found -> Op.upsert(document.collection(), found))
           .orElseGet(() -> Op.deleteDocuments(document.collection(), document.id()));
     }
     var key = (RolledBackKey) lost;
+    var options = key.ttl().map(PutOptions.defaults()::withTtl).orElse(PutOptions.defaults());
     return key.rolledBack()
-        .<Op>map(value -> new Op.Put(key.key(), value, 0, false, key.ttl()))
+        .map(value -> Op.put(key.key(), value, options))
         .orElseGet(() -> Op.delete(key.key()));
   }
 }

@@ -1,6 +1,7 @@
 /**
  * The implementation of the Java client. This package is not part of the public API, and it is the
- * only one that depends on gRPC and the protobuf messages.
+ * only one that depends on gRPC. Outside it, only the subclasses of {@code WrappedValue} use
+ * protobuf.
  *
  * <p>A blocking put passes from {@code KvImpl} through {@code ClientContext} to {@code KvCalls},
  * which builds the request and submits it to {@code CallDispatcher}. On the event loop, {@code

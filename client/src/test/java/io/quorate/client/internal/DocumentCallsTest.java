@@ -8,6 +8,7 @@ import io.quorate.client.DistanceMetric;
 import io.quorate.client.EmbedderConfig;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.Quantization;
+import io.quorate.proto.v1.Collection;
 import org.junit.jupiter.api.Test;
 
 class DocumentCallsTest {
@@ -22,9 +23,17 @@ class DocumentCallsTest {
             .withTextFields("title", "body")
             .withCandidates(50)
             .withQuantization(Quantization.OFF)
-            .withEmbedder(new EmbedderConfig("http://models/v1", "small", "text"));
+            .withEmbedder(EmbedderConfig.of("http://models/v1", "small"));
     DocumentCalls.requireOptions(
         "articles", found, VECTORS.withIndexes("year").withTextFields("body", "title"));
+  }
+
+  @Test
+  void decodesACollectionThatExceedsTheLimitsOfThisClient() {
+    var stored = Collection.newBuilder().setName("large").setDocuments(7).setDimension(3);
+    assertEquals(VECTORS, DocumentCodec.collection(stored.build()).options());
+    assertEquals(
+        8192, DocumentCodec.collection(stored.setDimension(8192).build()).options().dimension());
   }
 
   @Test
@@ -39,7 +48,7 @@ class DocumentCallsTest {
     assertDifference(
         "candidates 0 instead of 50, quantization AUTO instead of OFF",
         VECTORS.withCandidates(50).withQuantization(Quantization.OFF));
-    var embedder = new EmbedderConfig("http://models/v1", "small", "text");
+    var embedder = EmbedderConfig.of("http://models/v1", "small");
     assertDifference("embedder none instead of " + embedder, VECTORS.withEmbedder(embedder));
   }
 

@@ -1,4 +1,4 @@
-package io.quorate.client;
+package io.quorate.client.internal;
 
 import java.lang.reflect.Array;
 import java.math.BigDecimal;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * Results are immutable. A value that would lose information throws {@link
  * IllegalArgumentException}.
  */
-final class MetadataValues {
+public final class MetadataValues {
   /**
    * The maximum nesting depth of a filter, which prevents infinite recursion on a map or list that
    * contains itself.
@@ -50,7 +50,7 @@ final class MetadataValues {
   private MetadataValues() {}
 
   /** Converts metadata. The fields of every object are sorted by name. */
-  static Map<String, @Nullable Object> metadata(Map<String, ?> metadata) {
+  public static Map<String, @Nullable Object> metadata(Map<String, ?> metadata) {
     return object("", metadata, 0);
   }
 
@@ -71,7 +71,7 @@ final class MetadataValues {
   }
 
   /** Converts a filter in its JSON form, and keeps its structure. */
-  static Map<String, @Nullable Object> filter(Map<?, ?> json) {
+  public static Map<String, @Nullable Object> filter(Map<?, ?> json) {
     return filter(json, 0);
   }
 
@@ -92,7 +92,7 @@ final class MetadataValues {
   }
 
   /** Converts the operand of a comparison, which is a scalar or a list of scalars. */
-  static @Nullable Object value(String field, @Nullable Object value) {
+  public static @Nullable Object value(String field, @Nullable Object value) {
     return value != null && isList(value)
         ? list(value, element -> scalar(field, element))
         : scalar(field, value);
@@ -102,7 +102,7 @@ final class MetadataValues {
    * Returns whether the value is stored as a list. Returns false for byte arrays, char arrays, and
    * iterables that are not collections, such as paths and JSON nodes.
    */
-  static boolean isList(Object value) {
+  public static boolean isList(Object value) {
     return value instanceof java.util.Collection<?>
         || (value.getClass().isArray() && !(value instanceof byte[] || value instanceof char[]));
   }

@@ -1,4 +1,4 @@
-package io.quorate.client;
+package io.quorate.client.internal;
 
 import java.time.Duration;
 import java.time.format.DateTimeParseException;
@@ -9,12 +9,13 @@ import java.util.regex.Pattern;
  * Parses and formats durations such as {@code 500ms}, {@code 5s}, {@code 2m} and {@code 1h}. The
  * parser also accepts ISO 8601.
  */
-final class DurationText {
-  private static final Pattern SHORT_FORM = Pattern.compile("(\\d{1,15})(ms|s|m|h|d)");
+public final class DurationText {
+  /** A number of days with 14 digits still fits in a Duration. */
+  private static final Pattern SHORT_FORM = Pattern.compile("(\\d{1,14})(ms|s|m|h|d)");
 
   private DurationText() {}
 
-  static Duration parse(String text) {
+  public static Duration parse(String text) {
     var match = SHORT_FORM.matcher(text.toLowerCase(Locale.ROOT));
     if (match.matches()) {
       var amount = Long.parseLong(match.group(1));
@@ -37,8 +38,15 @@ final class DurationText {
     }
   }
 
-  static String format(Duration duration) {
-    var millis = duration.toMillis();
-    return millis % 1000 == 0 ? millis / 1000 + "s" : millis + "ms";
+  public static String format(Duration duration) {
+    var seconds = duration.getSeconds();
+    if (duration.getNano() != 0) {
+      var isWholeMillis = duration.getNano() % 1_000_000 == 0 && seconds == (int) seconds;
+      return isWholeMillis ? duration.toMillis() + "ms" : duration.toString();
+    }
+    if (seconds == 0 || seconds % 3600 != 0) {
+      return seconds + "s";
+    }
+    return seconds % 86_400 == 0 ? duration.toDays() + "d" : duration.toHours() + "h";
   }
 }
