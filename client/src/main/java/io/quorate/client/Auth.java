@@ -139,7 +139,7 @@ public interface Auth {
    *     positive
    * @param description the token's purpose, at most 200 characters
    * @return the token, whose secret cannot be retrieved again
-   * @throws IllegalArgumentException if the lifetime is not positive, or exceeds 100 years
+   * @throws IllegalArgumentException if the lifetime is under 1 millisecond, or over 100 years
    * @throws NotFoundException if the user does not exist
    */
   IssuedToken createToken(String user, Duration ttl, String description);

@@ -1,6 +1,7 @@
 package io.quorate.client;
 
 import io.quorate.client.internal.DurationText;
+import io.quorate.client.internal.Ranges;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -83,11 +84,7 @@ public sealed interface Consistency {
      * @throws IllegalArgumentException if the bound is out of range
      */
     public Bounded {
-      if (staleness.toMillis() < 1 || staleness.toMillis() > Integer.MAX_VALUE) {
-        throw new IllegalArgumentException(
-            "staleness bound must be between 1 ms and 24 days; found "
-                + DurationText.format(staleness));
-      }
+      Ranges.timeout("staleness", staleness);
     }
 
     @Override

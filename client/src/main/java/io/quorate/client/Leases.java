@@ -24,8 +24,8 @@ public interface Leases {
   /**
    * Returns a view whose calls use the given timeout.
    *
-   * @param timeout the time limit for each call, including retries; must be positive
-   * @throws IllegalArgumentException if the timeout is zero or negative
+   * @param timeout the time limit for each call, including retries, from 1 ms to 24 days
+   * @throws IllegalArgumentException if the timeout is out of range
    */
   Leases withTimeout(Duration timeout);
 

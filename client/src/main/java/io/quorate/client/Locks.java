@@ -35,7 +35,8 @@ public interface Locks {
    * {@linkplain #withGracePeriod grace period} leaves of it. The default is 10 seconds.
    *
    * @param ttl the time to live of each lock's lease, from 1 second to 31 days
-   * @throws IllegalArgumentException if it is less than twice a grace period that was set
+   * @throws IllegalArgumentException if it is out of range, or less than twice a grace period that
+   *     was set
    */
   Locks withTtl(Duration ttl);
 

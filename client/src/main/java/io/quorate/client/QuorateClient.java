@@ -76,7 +76,7 @@ public interface QuorateClient extends AutoCloseable {
   /**
    * Blocks until a leader is known and a linearizable read has succeeded.
    *
-   * @param timeout the maximum time to wait; must be positive
+   * @param timeout the maximum time to wait, from 1 millisecond to 24 days
    * @throws QuorateException if the cluster is not ready within the timeout
    */
   void awaitReady(Duration timeout);

@@ -4,6 +4,7 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.quorate.client.internal.ChannelSecurity;
 import io.quorate.client.internal.ClientImpl;
 import io.quorate.client.internal.DurationText;
+import io.quorate.client.internal.Ranges;
 import io.quorate.client.internal.Results;
 import io.quorate.tls.BearerToken;
 import java.nio.charset.StandardCharsets;
@@ -30,7 +31,6 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  */
 public final class QuorateClientBuilder {
-  private static final Duration MAX_TIMEOUT = Duration.ofDays(1);
 
   private List<String> endpoints = List.of();
   private boolean discover = true;
@@ -121,7 +121,7 @@ public final class QuorateClientBuilder {
     setters.put("region", this::region);
     setters.put(
         "max-in-flight",
-        value -> maxInFlight((int) Math.min(Integer.MAX_VALUE, parseLong("max-in-flight", value))));
+        value -> maxInFlight = checkMaxInFlight(parseLong("max-in-flight", value)));
     setters.put(
         "max-in-flight-bytes", value -> maxInFlightBytes(parseLong("max-in-flight-bytes", value)));
     setters.put("tls", value -> enableTls(value, parsed.options()));
@@ -215,15 +215,11 @@ public final class QuorateClientBuilder {
   /**
    * Sets the time limit for each call, including retries. The default is 5 seconds.
    *
-   * @param duration the timeout, from 1 millisecond to 1 day
+   * @param duration the timeout, from 1 millisecond to 24 days
    * @throws IllegalArgumentException if the timeout is out of range
    */
   public QuorateClientBuilder timeout(Duration duration) {
-    if (duration.toMillis() < 1 || duration.compareTo(MAX_TIMEOUT) > 0) {
-      throw new IllegalArgumentException(
-          "timeout must be between 1 ms and 1 day; found " + DurationText.format(duration));
-    }
-    timeout = duration;
+    timeout = Ranges.timeout("timeout", duration);
     return this;
   }
 
@@ -286,11 +282,7 @@ public final class QuorateClientBuilder {
    * @throws IllegalArgumentException if the limit is out of range
    */
   public QuorateClientBuilder maxInFlight(int calls) {
-    if (calls < 1 || calls > 1_000_000) {
-      throw new IllegalArgumentException(
-          "max-in-flight must be between 1 and 1,000,000; found " + calls);
-    }
-    maxInFlight = calls;
+    maxInFlight = checkMaxInFlight(calls);
     return this;
   }
 
@@ -302,11 +294,7 @@ public final class QuorateClientBuilder {
    * @throws IllegalArgumentException if the limit is less than 4 MiB
    */
   public QuorateClientBuilder maxInFlightBytes(long bytes) {
-    if (bytes < 4L << 20) {
-      throw new IllegalArgumentException(
-          "max-in-flight-bytes must be at least 4 MiB; found " + bytes);
-    }
-    maxInFlightBytes = bytes;
+    maxInFlightBytes = Ranges.atLeast("max-in-flight-bytes", bytes, 4L << 20);
     return this;
   }
 
@@ -409,6 +397,10 @@ public final class QuorateClientBuilder {
     var security = ChannelSecurity.load(tls, token, tokenFile);
     return new ClientImpl(
         settings(), security, callbackExecutor, recording, openTelemetry, requestListener);
+  }
+
+  private static int checkMaxInFlight(long calls) {
+    return (int) Ranges.between("max-in-flight", calls, 1, 1_000_000);
   }
 
   private static long parseLong(String option, String value) {

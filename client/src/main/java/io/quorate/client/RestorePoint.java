@@ -1,5 +1,7 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.Ranges;
+
 /**
  * Identifies a point to which {@link Admin#restore} can restore a running cluster. Immutable.
  *
@@ -17,12 +19,11 @@ public record RestorePoint(String repository, String id, long term, long index) 
   /**
    * Validates the restore point.
    *
-   * @throws IllegalArgumentException if the term is less than 1
+   * @throws IllegalArgumentException if the term is less than 1, or the index is negative
    */
   public RestorePoint {
     // A request without a term and an index is a valid promotion, so the server cannot reject it.
-    if (term < 1) {
-      throw new IllegalArgumentException("term must be at least 1; found " + term);
-    }
+    Ranges.atLeast("term", term, 1);
+    Ranges.atLeast("index", index, 0);
   }
 }

@@ -19,6 +19,10 @@
  *       io.quorate.client.QuorateClient#resolve} determines an unknown outcome.
  * </ul>
  *
+ * <p>A duration, size or count that is out of range causes an {@link IllegalArgumentException}
+ * before anything is sent. The time to wait for a lock, an event or a recipe may have any length,
+ * and a call does not wait if it is zero or negative.
+ *
  * <p>Signatures use only JDK types and the types of this package. Options are immutable classes
  * with factories and {@code with} methods, and results are interfaces, so both can grow in a minor
  * release. Both can be printed, and compared with {@code equals}.

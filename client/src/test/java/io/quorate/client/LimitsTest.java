@@ -138,7 +138,11 @@ class LimitsTest {
                   opened -> {
                     var queued = kv.put("a", "1");
                     // This read times out after the write has been queued, and before it is sent.
-                    var read = kv.withTimeout(Duration.ofNanos(1)).get("a");
+                    var read = kv.withTimeout(Duration.ofMillis(1)).get("a");
+                    var deadline = System.nanoTime() + Duration.ofMillis(1).toNanos();
+                    while (System.nanoTime() - deadline <= 0) {
+                      Thread.onSpinWait();
+                    }
                     return read.handle((result, failure) -> queued.cancel(true));
                   });
       respond.complete(Reaction.SERVE);

@@ -186,7 +186,7 @@ class RecipesIT {
 
   @Test
   void aRegistrationRepairsItsKey() throws Exception {
-    try (var invalid = Registration.start(client, "repair", "", Duration.ZERO)) {
+    try (var invalid = Registration.start(client, "", "", TTL)) {
       assertThrows(InvalidArgumentException.class, () -> invalid.awaitRegistered(TIMEOUT));
     }
     try (var registration = Registration.start(client, "repair", "up", TTL)) {

@@ -252,7 +252,7 @@ class LocksIT {
     for (var name : List.of("", "x".repeat(1025), "a/.waiters", "a/.waiters/1")) {
       assertThrows(InvalidArgumentException.class, () -> locks.acquire(name));
     }
-    assertThrows(InvalidArgumentException.class, () -> locks.withTtl(Duration.ZERO).acquire("a"));
+    assertThrows(IllegalArgumentException.class, () -> locks.withTtl(Duration.ZERO));
     assertThrows(TooLargeException.class, () -> client.elections().campaign("a", "x".repeat(4097)));
     assertEquals(Status.Code.INVALID_ARGUMENT, failure(() -> acquire("a", 0, 0)));
     assertEquals(Status.Code.INVALID_ARGUMENT, failure(() -> acquire("a", lease(), -1)));

@@ -50,7 +50,7 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout) implements Admin {
 
   @Override
   public Admin withTimeout(Duration newTimeout) {
-    return new AdminImpl(unary, CallOptions.requirePositive(newTimeout));
+    return new AdminImpl(unary, Ranges.timeout("timeout", newTimeout));
   }
 
   @Override
@@ -91,6 +91,7 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout) implements Admin {
 
   @Override
   public LeaderChange transferLeadership(String node, Duration transferTimeout) {
+    Ranges.timeout("timeout", transferTimeout);
     var request = TransferRequest.newBuilder().setNode(node).build();
     return toLeaderChange(
         unary.send(ClusterGrpc.getTransferLeadershipMethod(), request, transferTimeout));
@@ -109,7 +110,8 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout) implements Admin {
 
   @Override
   public LeaderIsolation isolateLeader(Duration duration) {
-    return isolate(IsolateLeaderRequest.newBuilder().setDurationMs(duration.toMillis()));
+    Ranges.between("duration", duration, Ranges.MILLISECOND, Duration.ofMinutes(1));
+    return isolate(IsolateLeaderRequest.newBuilder().setDurationMs(Ranges.roundUp(duration)));
   }
 
   private LeaderIsolation isolate(IsolateLeaderRequest.Builder request) {
@@ -133,7 +135,7 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout) implements Admin {
 
   @Override
   public List<Election> elections(int limit) {
-    var request = ElectionsRequest.newBuilder().setLimit(limit).build();
+    var request = ElectionsRequest.newBuilder().setLimit(Ranges.atLeast("limit", limit, 0)).build();
     return unary
         .query(ClusterGrpc.getElectionsMethod(), request, timeout)
         .getElectionsList()

@@ -29,7 +29,8 @@ record AsyncLeasesImpl(ClientContext context, LeaseCalls leases, CallOptions cal
 
   @Override
   public CompletableFuture<Lease> grant(long id, Duration ttl) {
-    return run(scope -> leases.grant(callOptions, id, ttl, scope));
+    var ttlMs = Ranges.leaseTtlMs(ttl);
+    return run(scope -> leases.grant(callOptions, id, ttlMs, scope));
   }
 
   @Override

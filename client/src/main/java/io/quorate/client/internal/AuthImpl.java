@@ -109,11 +109,8 @@ record AuthImpl(UnaryRpcClient unary, Duration timeout) implements Auth {
 
   @Override
   public IssuedToken createToken(String user, Duration ttl, String description) {
-    if (ttl.isNegative() || ttl.isZero() || ttl.compareTo(MAX_TOKEN_TTL) > 0) {
-      throw new IllegalArgumentException(
-          "a token's lifetime must be positive and at most 100 years; found " + ttl);
-    }
-    return issue(user, System.currentTimeMillis() + ttl.toMillis(), description);
+    Ranges.between("ttl", ttl, Ranges.MILLISECOND, MAX_TOKEN_TTL);
+    return issue(user, System.currentTimeMillis() + Ranges.roundUp(ttl), description);
   }
 
   private IssuedToken issue(String user, long expiresMs, String description) {

@@ -57,17 +57,10 @@ record CallOptions(
 
   CallOptions with(Duration newTimeout) {
     return new CallOptions(
-        requirePositive(newTimeout), consistency, preference, concern, token, background);
+        Ranges.timeout("timeout", newTimeout), consistency, preference, concern, token, background);
   }
 
   CallOptions inBackground() {
     return new CallOptions(timeout, consistency, preference, concern, token, true);
-  }
-
-  static Duration requirePositive(Duration timeout) {
-    if (timeout.isNegative() || timeout.isZero()) {
-      throw new IllegalArgumentException("timeout must be positive; found " + timeout);
-    }
-    return timeout;
   }
 }

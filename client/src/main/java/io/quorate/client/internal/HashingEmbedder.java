@@ -20,11 +20,7 @@ public final class HashingEmbedder implements Embedder {
   private final int dimension;
 
   public HashingEmbedder(int dimension) {
-    if (dimension < 1 || dimension > 4096) {
-      throw new IllegalArgumentException(
-          "dimension must be between 1 and 4096; found " + dimension);
-    }
-    this.dimension = dimension;
+    this.dimension = Ranges.between("dimension", dimension, 1, Ranges.MAX_DIMENSION);
   }
 
   @Override

@@ -9,7 +9,6 @@ import io.quorate.proto.v1.LeaseList;
 import io.quorate.proto.v1.LeaseRevoke;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.ReadRequest;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -17,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 
 /** Implements the lease operations. The returned futures complete on the event loop. */
 record LeaseCalls(KvCalls kv) {
-  CompletableFuture<Lease> grant(CallOptions callOptions, long id, Duration ttl, CallScope scope) {
-    var grant = LeaseGrant.newBuilder().setLeaseId(id).setTtlMs(ttl.toMillis());
+  CompletableFuture<Lease> grant(CallOptions callOptions, long id, long ttlMs, CallScope scope) {
+    var grant = LeaseGrant.newBuilder().setLeaseId(id).setTtlMs(ttlMs);
     return write(callOptions, Operation.newBuilder().setLeaseGrant(grant), scope);
   }
 

@@ -37,7 +37,8 @@ record LeasesImpl(ClientContext context, LeaseCalls leases, CallOptions callOpti
 
   @Override
   public Lease grant(long id, Duration ttl) {
-    return run(scope -> leases.grant(callOptions, id, ttl, scope));
+    var ttlMs = Ranges.leaseTtlMs(ttl);
+    return run(scope -> leases.grant(callOptions, id, ttlMs, scope));
   }
 
   @Override

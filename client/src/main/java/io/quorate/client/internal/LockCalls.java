@@ -27,11 +27,9 @@ record LockCalls(
   private static final Duration DEFAULT_TTL = Duration.ofSeconds(10);
 
   LockCalls {
-    if (gracePeriod != null
-        && (gracePeriod.isNegative() || gracePeriod.compareTo(ttl.dividedBy(2)) > 0)) {
-      throw new IllegalArgumentException(
-          "the grace period must be from 0 to half of the TTL of %d ms; found %d ms"
-              .formatted(ttl.toMillis(), gracePeriod.toMillis()));
+    Ranges.leaseTtlMs(ttl);
+    if (gracePeriod != null) {
+      Ranges.between("gracePeriod", gracePeriod, Duration.ZERO, ttl.dividedBy(2));
     }
   }
 

@@ -96,7 +96,7 @@ record ReplicationImpl(UnaryRpcClient unary, KvImpl kv, Duration timeout) implem
     var request =
         SetReplicationModeRequest.newBuilder()
             .setMode(mode.toString())
-            .setSyncQuorum(syncQuorum)
+            .setSyncQuorum(Ranges.between("syncQuorum", syncQuorum, 0, 30))
             .setAcceptLoss(dataLoss == DataLoss.ACCEPT);
     return new PromotionRequestSender(unary, timeout)
         .send(ClusterGrpc.getSetReplicationModeMethod(), request.build(), /* dryRun= */ false);

@@ -53,11 +53,8 @@ record WatchBuilderImpl(
 
   @Override
   public WatchBuilder startAtRevision(long revision) {
-    if (revision < 1) {
-      throw new IllegalArgumentException(
-          "the start revision must be at least 1, but is " + revision);
-    }
-    return with(request.toBuilder().setStartRevision(revision));
+
+    return with(request.toBuilder().setStartRevision(Ranges.atLeast("revision", revision, 1)));
   }
 
   @Override

@@ -57,6 +57,7 @@ public final class LeaderSelector extends Recipe {
    * @param value what others read while this instance leads, at most 4,096 bytes in UTF-8
    * @param ttl how long a crashed leader delays its successor, from 1 second to 31 days
    * @return the selector, which the caller must close
+   * @throws IllegalArgumentException if the time to live is out of range
    * @throws IllegalStateException if the client is closed
    */
   public static LeaderSelector start(

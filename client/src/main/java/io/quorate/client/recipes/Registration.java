@@ -49,7 +49,7 @@ public final class Registration extends Recipe {
     this.leases = client.leases();
     this.key = Objects.requireNonNull(key, "key");
     this.value = Objects.requireNonNull(value, "value");
-    this.ttl = Objects.requireNonNull(ttl, "ttl");
+    this.ttl = ttl;
   }
 
   /**
@@ -59,9 +59,12 @@ public final class Registration extends Recipe {
    * @param value at most 1.5 MiB in UTF-8
    * @param ttl how long the key outlives a crash of this process, from 1 second to 31 days
    * @return the registration, which the caller must close
+   * @throws IllegalArgumentException if the time to live is out of range
    * @throws IllegalStateException if the client is closed
    */
   public static Registration start(QuorateClient client, String key, String value, Duration ttl) {
+    // This checks the range of a lease's time to live.
+    var unused = client.locks().withTtl(Objects.requireNonNull(ttl, "ttl"));
     return launch(new Registration(client, key, value, ttl));
   }
 

@@ -65,10 +65,12 @@ public final class QuorateEmbeddingStore implements EmbeddingStore<TextSegment> 
    * SearchOptions#withCandidates number of candidates}. A view is cheap enough to create for each
    * search.
    *
-   * @param count at most 10,000, or 0 for the collection's default; searches reject other values
+   * @param candidates at most 10,000, or 0 for the collection's default
+   * @throws IllegalArgumentException if the number is out of range
    */
-  public QuorateEmbeddingStore withCandidates(int count) {
-    return new QuorateEmbeddingStore(collection, textField, count);
+  public QuorateEmbeddingStore withCandidates(int candidates) {
+    var checked = SearchOptions.nearest(1).withCandidates(candidates);
+    return new QuorateEmbeddingStore(collection, textField, checked.candidates());
   }
 
   @Override

@@ -41,7 +41,7 @@ public @interface QuorateCluster {
    */
   int nodes() default 3;
 
-  /** Specifies the number of non-voting nodes. */
+  /** Specifies the number of non-voting nodes, from 0 to 31. */
   int learners() default 0;
 
   /**

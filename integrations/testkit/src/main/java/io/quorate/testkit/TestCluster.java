@@ -1,6 +1,7 @@
 package io.quorate.testkit;
 
 import io.quorate.client.QuorateClient;
+import io.quorate.client.internal.Ranges;
 import io.quorate.harness.local.ClusterFile;
 import io.quorate.harness.local.LocalCluster;
 import io.quorate.harness.local.NodeProcess;
@@ -18,6 +19,7 @@ import java.util.Map;
 final class TestCluster implements AutoCloseable {
   private static final Duration SHUTDOWN_GRACE_PERIOD = Duration.ofSeconds(5);
   private static final int LOG_TAIL_LINES = 30;
+  private static final int MAX_NODES = 31;
 
   private final Path directory;
   private final LocalCluster processes;
@@ -33,17 +35,20 @@ final class TestCluster implements AutoCloseable {
   }
 
   static TestCluster start(QuorateCluster annotation) throws IOException, InterruptedException {
+    var nodes = Ranges.between("nodes", annotation.nodes(), 1, MAX_NODES);
+    var learners = Ranges.between("learners", annotation.learners(), 0, MAX_NODES);
+    var timeout = Ranges.timeout("timeoutSeconds", Duration.ofSeconds(annotation.timeoutSeconds()));
     var directory = Files.createTempDirectory("quorate-test");
     var file =
         ClusterFile.of(
             directory,
-            annotation.nodes(),
-            annotation.learners(),
-            PortAllocator.blocks(annotation.nodes() + annotation.learners()),
+            nodes,
+            learners,
+            PortAllocator.blocks(nodes + learners),
             settings(annotation));
     var processes = LocalCluster.create(annotation.tls() ? file.withTls() : file, System.getenv());
     for (var node : processes.nodes()) extractLoggingLibraries(node.libraries());
-    var timeout = Duration.ofSeconds(annotation.timeoutSeconds());
+
     // Child processes outlive the JVM, so kill them if the JVM exits in the middle of a test run.
     Runtime.getRuntime().addShutdownHook(new Thread(() -> killAll(processes), "quorate-testkit"));
     try {

@@ -71,10 +71,12 @@ public final class QuorateVectorStore extends AbstractObservationVectorStore
    * SearchOptions#withCandidates number of candidates}. A view is cheap enough to create for each
    * search.
    *
-   * @param count at most 10,000, or 0 for the collection's default; searches reject other values
+   * @param candidates at most 10,000, or 0 for the collection's default
+   * @throws IllegalArgumentException if the number is out of range
    */
-  public QuorateVectorStore withCandidates(int count) {
-    return new QuorateVectorStore(settings, count);
+  public QuorateVectorStore withCandidates(int candidates) {
+    var checked = SearchOptions.nearest(1).withCandidates(candidates);
+    return new QuorateVectorStore(settings, checked.candidates());
   }
 
   /**

@@ -35,7 +35,10 @@ import org.springframework.core.env.Environment;
   MetricsConfiguration.class
 })
 public final class QuorateAutoConfiguration {
-  QuorateAutoConfiguration() {}
+  QuorateAutoConfiguration(QuorateProperties properties) {
+    // Check the range now, and not in the first health check.
+    apply("health.timeout", properties.health().timeout(), QuorateClient.builder()::timeout);
+  }
 
   @Bean
   @ConditionalOnMissingBean

@@ -22,7 +22,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param health The settings of the health indicator.
  */
 @ConfigurationProperties("quorate")
-public record QuorateProperties(
+record QuorateProperties(
     @DefaultValue("localhost:7400") List<String> endpoints,
     @Nullable Duration timeout,
     @Nullable String clientName,
@@ -48,12 +48,12 @@ public record QuorateProperties(
    * @param bundle The SSL bundle with the trusted CAs and the client certificate. Without a bundle,
    *     the client trusts the JDK's default CAs.
    */
-  public record Ssl(@Nullable Boolean enabled, @Nullable String bundle) {}
+  record Ssl(@Nullable Boolean enabled, @Nullable String bundle) {}
 
   /**
    * Holds the {@code quorate.health.*} properties.
    *
    * @param timeout How long the health indicator waits for the leader.
    */
-  public record Health(@DefaultValue("2s") Duration timeout) {}
+  record Health(@DefaultValue("2s") Duration timeout) {}
 }

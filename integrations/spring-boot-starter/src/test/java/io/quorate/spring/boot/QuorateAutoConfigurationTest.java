@@ -63,6 +63,18 @@ class QuorateAutoConfigurationTest {
         .run(
             context ->
                 assertThat(context).getFailure().hasMessageContaining("quorate.consistency"));
+    for (var name : List.of("quorate.timeout", "quorate.health.timeout")) {
+      for (var value : List.of("-1s", "0s", "1ns", "25d", Long.MAX_VALUE + "s")) {
+        runner
+            .withPropertyValues(name + "=" + value)
+            .run(
+                context ->
+                    assertThat(context)
+                        .getFailure()
+                        .hasStackTraceContaining(name)
+                        .hasStackTraceContaining("must be between 1ms and 24d"));
+      }
+    }
     runner
         .withPropertyValues("quorate.token=hunter2")
         .run(
