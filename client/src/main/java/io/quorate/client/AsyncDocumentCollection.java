@@ -74,12 +74,12 @@ public interface AsyncDocumentCollection {
 
   /** Runs {@link DocumentCollection#updateMetadata(List, Map, List)} asynchronously. */
   CompletableFuture<WriteDocumentsResult> updateMetadata(
-      List<String> ids, Map<String, ?> set, List<String> remove);
+      List<String> ids, Map<String, ?> set, List<String> unset);
 
   /** Runs {@link DocumentCollection#updateMetadata(String, Map, List)} asynchronously. */
   default CompletableFuture<WriteDocumentsResult> updateMetadata(
-      String id, Map<String, ?> set, List<String> remove) {
-    return updateMetadata(List.of(id), set, remove);
+      String id, Map<String, ?> set, List<String> unset) {
+    return updateMetadata(List.of(id), set, unset);
   }
 
   /** Runs {@link DocumentCollection#updateMetadata(String, Map)} asynchronously. */

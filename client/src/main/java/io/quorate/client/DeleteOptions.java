@@ -79,7 +79,7 @@ public final class DeleteOptions extends WrappedValue {
   }
 
   /** {@return a copy that requests the deleted record in the result} */
-  public DeleteOptions withPrevious() {
+  public DeleteOptions withReturnPrevious() {
     return new DeleteOptions(message().toBuilder().setReturnPrevious(true));
   }
 }

@@ -253,7 +253,7 @@ public interface DocumentCollection {
    *
    * @param ids at most 1,000 distinct document IDs
    * @param set the fields to add or overwrite; a null value is stored as null
-   * @param remove the fields to remove; absent fields are ignored
+   * @param unset the fields to remove; absent fields are ignored
    * @return the new versions, and the acknowledgment of the write
    * @throws NotFoundException if any of the documents does not exist; nothing was written
    * @throws InvalidArgumentException if a parent of a path to set exists but is not a map
@@ -261,19 +261,19 @@ public interface DocumentCollection {
    * @throws IllegalArgumentException if a value cannot be converted (see {@link Document}), or a
    *     field is both set and removed
    */
-  WriteDocumentsResult updateMetadata(List<String> ids, Map<String, ?> set, List<String> remove);
+  WriteDocumentsResult updateMetadata(List<String> ids, Map<String, ?> set, List<String> unset);
 
   /**
    * Changes metadata fields of one document. See {@link #updateMetadata(List, Map, List)} for
    * details.
    *
    * @param id the document ID, 1 to 512 bytes in UTF-8
-   * @param remove the names of the fields to remove; absent fields are ignored
+   * @param unset the names of the fields to remove; absent fields are ignored
    * @return the document's new version, and the acknowledgment of the write
    * @throws NotFoundException if the document does not exist
    */
-  default WriteDocumentsResult updateMetadata(String id, Map<String, ?> set, List<String> remove) {
-    return updateMetadata(List.of(id), set, remove);
+  default WriteDocumentsResult updateMetadata(String id, Map<String, ?> set, List<String> unset) {
+    return updateMetadata(List.of(id), set, unset);
   }
 
   /**
@@ -418,23 +418,23 @@ public interface DocumentCollection {
   SearchResult searchAll(float[] vector, SearchOptions options);
 
   /**
-   * Finds the k documents whose vectors are nearest to a query vector. See {@link #search(float[],
+   * Finds the documents whose vectors are nearest to a query vector. See {@link #search(float[],
    * SearchOptions)}.
    *
-   * @param k the maximum number of hits, 1 to 1,000
+   * @param limit the maximum number of hits, 1 to 1,000
    */
-  default SearchResult search(float[] vector, int k) {
-    return search(vector, SearchOptions.nearest(k));
+  default SearchResult search(float[] vector, int limit) {
+    return search(vector, SearchOptions.nearest(limit));
   }
 
   /**
-   * Finds the k nearest documents among those that match a filter. See {@link #search(float[],
+   * Finds the nearest documents among those that match a filter. See {@link #search(float[],
    * SearchOptions)}.
    *
-   * @param k the maximum number of hits, 1 to 1,000
+   * @param limit the maximum number of hits, 1 to 1,000
    */
-  default SearchResult search(float[] vector, int k, Filter filter) {
-    return search(vector, SearchOptions.nearest(k).where(filter));
+  default SearchResult search(float[] vector, int limit, Filter filter) {
+    return search(vector, SearchOptions.nearest(limit).where(filter));
   }
 
   /**
@@ -448,13 +448,13 @@ public interface DocumentCollection {
   SearchResult search(String text, SearchOptions options);
 
   /**
-   * Runs a full-text search and returns the k best documents. See {@link #search(String,
+   * Runs a full-text search and returns the best documents. See {@link #search(String,
    * SearchOptions)}.
    *
-   * @param k the maximum number of hits, 1 to 1,000
+   * @param limit the maximum number of hits, 1 to 1,000
    */
-  default SearchResult search(String text, int k) {
-    return search(text, SearchOptions.nearest(k));
+  default SearchResult search(String text, int limit) {
+    return search(text, SearchOptions.nearest(limit));
   }
 
   /**

@@ -141,7 +141,7 @@ public final class PutOptions extends WrappedValue {
   }
 
   /** {@return a copy that requests the replaced record in the result} */
-  public PutOptions withPrevious() {
+  public PutOptions withReturnPrevious() {
     return new PutOptions(message().toBuilder().setReturnPrevious(true));
   }
 }

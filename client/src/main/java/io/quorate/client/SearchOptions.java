@@ -75,7 +75,7 @@ public final class SearchOptions extends WrappedValue {
    *
    * @param fields the names of text fields of the collection, or none for all of them
    */
-  public SearchOptions inFields(String... fields) {
+  public SearchOptions withTextFields(String... fields) {
     return new SearchOptions(
         message().toBuilder().clearTextFields().addAllTextFields(List.of(fields)));
   }

@@ -91,18 +91,18 @@ public final class TextCollection {
    *
    * @return the hits, best first
    */
-  public SearchResult search(String text, SearchOptions options) {
-    return collection.search(embedder.embed(text), options);
+  public SearchResult search(String query, SearchOptions options) {
+    return collection.search(embedder.embed(query), options);
   }
 
   /**
-   * Finds the k documents whose vectors are nearest to the vector of a query text.
+   * Finds the documents whose vectors are nearest to the vector of a query text.
    *
-   * @param k the maximum number of hits, 1 to 1,000
+   * @param limit the maximum number of hits, 1 to 1,000
    * @return the hits, best first
    */
-  public SearchResult search(String text, int k) {
-    return search(text, SearchOptions.nearest(k));
+  public SearchResult search(String query, int limit) {
+    return search(query, SearchOptions.nearest(limit));
   }
 
   /**
@@ -113,7 +113,7 @@ public final class TextCollection {
    * @return the hits, best first
    */
   public SearchResult hybridSearch(String text, SearchOptions options) {
-    return collection.search(embedder.embed(text), text, options.inFields(field));
+    return collection.search(embedder.embed(text), text, options.withTextFields(field));
   }
 
   /**

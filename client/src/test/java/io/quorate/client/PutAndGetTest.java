@@ -76,7 +76,7 @@ class PutAndGetTest {
   @Test
   void returnsThePreviousValueOnRequest() {
     var unused = kv.put("a", "1");
-    var put = kv.put("a", "2", PutOptions.defaults().withPrevious());
+    var put = kv.put("a", "2", PutOptions.defaults().withReturnPrevious());
     assertEquals("1", put.previous().orElseThrow().valueString());
   }
 

@@ -103,12 +103,12 @@ class ValuesTest {
   void operationsOfATransactionTakeOptionsWithoutConditions() {
     var key = Bytes.utf8("k");
     assertTrue(
-        Op.put(key, key, PutOptions.defaults().withPrevious())
+        Op.put(key, key, PutOptions.defaults().withReturnPrevious())
             .message()
             .getPut()
             .getReturnPrevious());
     assertTrue(
-        Op.delete(key, DeleteOptions.defaults().withPrevious())
+        Op.delete(key, DeleteOptions.defaults().withReturnPrevious())
             .message()
             .getDelete()
             .getReturnPrevious());
@@ -124,7 +124,7 @@ class ValuesTest {
   void optionsAndResultsCanBeComparedAndPrinted() {
     var options = PutOptions.defaults().withLease(7);
     assertEquals(Set.of(options), Set.of(PutOptions.defaults().withLease(7)));
-    assertNotEquals(options, options.withPrevious());
+    assertNotEquals(options, options.withReturnPrevious());
     assertEquals("PutOptions[lease_id: 7]", options.toString());
     assertEquals(
         "LockHolder[value=a, fencingToken=1, leaseId=2]",

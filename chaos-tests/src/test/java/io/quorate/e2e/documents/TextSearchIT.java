@@ -88,7 +88,8 @@ class TextSearchIT {
     assertEquals(List.of("cafe"), ids(documents.search("cafe lucene", 5)));
     assertEquals(List.of("title", "map"), ids(documents.search("keys values", 5)));
     assertEquals(
-        List.of("map"), ids(documents.search("keys", SearchOptions.nearest(5).inFields("body"))));
+        List.of("map"),
+        ids(documents.search("keys", SearchOptions.nearest(5).withTextFields("body"))));
     assertEquals(
         List.of("title"),
         ids(documents.search("keys values", SearchOptions.nearest(5).withAllTerms())));
@@ -165,7 +166,7 @@ class TextSearchIT {
     assertThrows(InvalidArgumentException.class, () -> documents.search("word ".repeat(5000), 1));
     assertThrows(
         InvalidArgumentException.class,
-        () -> documents.search("word", SearchOptions.nearest(1).inFields("title")));
+        () -> documents.search("word", SearchOptions.nearest(1).withTextFields("title")));
     assertThrows(InvalidArgumentException.class, () -> documents.search("x ".repeat(2000), 1));
   }
 

@@ -538,7 +538,7 @@ public final class DocCommand extends CommandGroup {
       var options =
           SearchOptions.nearest(k)
               .where(filter == null ? Filter.all() : DocumentParser.filter(filter))
-              .inFields(fields.toArray(String[]::new))
+              .withTextFields(fields.toArray(String[]::new))
               .withTextWeight(textWeight)
               .withCandidates(candidates)
               .withOffset(offset);

@@ -125,6 +125,6 @@ final class KvDeleteCommand extends ClientCommand {
     var options = DeleteOptions.defaults();
     if (revision != null) options = options.ifRevision(revision);
     if (version != null) options = options.ifVersion(version);
-    return previous ? options.withPrevious() : options;
+    return previous ? options.withReturnPrevious() : options;
   }
 }

@@ -160,6 +160,6 @@ final class KvPutCommand extends ClientCommand {
     if (condition != null) options = condition.applyTo(options);
     if (lease != 0) options = options.withLease(lease);
     if (ttl != null) options = options.withTtl(ttl);
-    return previous ? options.withPrevious() : options;
+    return previous ? options.withReturnPrevious() : options;
   }
 }

@@ -187,8 +187,8 @@ record AsyncCollectionImpl(ClientContext context, DocumentCalls calls, CallOptio
 
   @Override
   public CompletableFuture<WriteDocumentsResult> updateMetadata(
-      List<String> ids, Map<String, ?> set, List<String> remove) {
-    var update = DocumentCodec.update(calls.name(), ids, set, remove);
+      List<String> ids, Map<String, ?> set, List<String> unset) {
+    var update = DocumentCodec.update(calls.name(), ids, set, unset);
     return run(update.getSerializedSize(), scope -> calls.update(callOptions, update, scope));
   }
 

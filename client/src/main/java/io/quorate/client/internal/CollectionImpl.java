@@ -242,8 +242,8 @@ record CollectionImpl(ClientContext context, DocumentCalls calls, CallOptions ca
 
   @Override
   public WriteDocumentsResult updateMetadata(
-      List<String> ids, Map<String, ?> set, List<String> remove) {
-    var update = DocumentCodec.update(calls.name(), ids, set, remove);
+      List<String> ids, Map<String, ?> set, List<String> unset) {
+    var update = DocumentCodec.update(calls.name(), ids, set, unset);
     return run(update.getSerializedSize(), scope -> calls.update(callOptions, update, scope));
   }
 
