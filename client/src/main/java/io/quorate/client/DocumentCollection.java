@@ -94,15 +94,6 @@ public interface DocumentCollection {
   CollectionInfo alter(CollectionChanges changes);
 
   /**
-   * Adds an index unless it exists. See {@link #alter} for details.
-   *
-   * @param field the field name or dotted path
-   */
-  default CollectionInfo addIndex(String field) {
-    return alter(CollectionChanges.NONE.withAddedIndexes(field));
-  }
-
-  /**
    * Adds the indexes that the collection lacks, atomically. If it lacks none, this method only
    * reads. See {@link #alter} for details.
    *
@@ -116,16 +107,6 @@ public interface DocumentCollection {
         .describe()
         .filter(info -> info.options().indexes().containsAll(fields))
         .orElseGet(() -> alter(changes));
-  }
-
-  /**
-   * Drops an index. Its disk space is reclaimed in the background.
-   *
-   * @param field the field name or dotted path
-   * @throws NotFoundException if the index does not exist
-   */
-  default CollectionInfo dropIndex(String field) {
-    return alter(CollectionChanges.NONE.withDroppedIndexes(field));
   }
 
   /**

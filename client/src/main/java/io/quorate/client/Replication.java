@@ -34,20 +34,6 @@ public interface Replication {
   ReplicationStatus status();
 
   /**
-   * Returns replication statistics.
-   *
-   * @return the amount of data that has been sent and that is still pending
-   */
-  ReplicationStats stats();
-
-  /**
-   * Lists all replicas, including unreachable ones.
-   *
-   * @return the replicas, ordered by name
-   */
-  List<NodeStatus> replicas();
-
-  /**
    * Saves replication settings in a node's data directory. The settings take effect when the node
    * restarts.
    *
@@ -211,23 +197,12 @@ public interface Replication {
   List<RolledBackRecord> replay(Rollback rollback);
 
   /**
-   * Replays a rollback like {@link #replay(Rollback)}, and also writes the records that are {@link
-   * ReplayStatus#UNVERIFIED}. This never overwrites a newer value, but it can undo a newer delete
-   * or reapply a write whose client has already received a final outcome.
-   *
-   * @param rollback a rollback returned by {@link #rollbacks}
-   * @return the records that differ from the current state and were not written, each with the
-   *     reason in {@link RolledBackRecord#status}
-   * @throws QuorateException if the cluster or the node that has the rollback becomes unavailable;
-   *     some records may have been written
-   */
-  List<RolledBackRecord> replayIncludingUnverified(Rollback rollback);
-
-  /**
    * Replays a rollback like {@link #replay(Rollback)}, and reports each record that it writes.
    *
    * @param rollback a rollback returned by {@link #rollbacks}
-   * @param includeUnverified whether to behave like {@link #replayIncludingUnverified}
+   * @param includeUnverified whether to also write the records that are {@link
+   *     ReplayStatus#UNVERIFIED}. This never overwrites a newer value, but it can undo a newer
+   *     delete or reapply a write whose client has already received a final outcome.
    * @param onWritten receives each record after it was written, also if the call fails later
    * @return the records that differ from the current state and were not written
    * @throws QuorateException if the cluster or the node that has the rollback becomes unavailable

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.SharedCluster;
 import io.quorate.chaos.cluster.Cluster;
+import io.quorate.client.CollectionChanges;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.Compare;
 import io.quorate.client.DistanceMetric;
@@ -97,15 +98,19 @@ class DocumentApiIT {
   void indexIsBuiltInTheBackgroundAndDropped() {
     documents.upsertAll(
         IntStream.range(0, 2_500).mapToObj(i -> Document.of("d" + i).with("n", i % 10)).toList());
-    var altered = documents.addIndex("n");
+    var altered = documents.alter(CollectionChanges.NONE.withAddedIndexes("n"));
     assertEquals(List.of("lang", "n"), altered.options().indexes());
     assertEquals(List.of("n"), altered.buildingIndexes());
     do {
       assertEquals(250, documents.count(Filter.eq("n", 3)));
     } while (!documents.describe().orElseThrow().buildingIndexes().isEmpty());
-    assertEquals(List.of("n"), documents.dropIndex("lang").options().indexes());
+    assertEquals(
+        List.of("n"),
+        documents.alter(CollectionChanges.NONE.withDroppedIndexes("lang")).options().indexes());
     assertEquals(250, documents.count(Filter.eq("n", 3)));
-    assertThrows(NotFoundException.class, () -> documents.dropIndex("lang"));
+    assertThrows(
+        NotFoundException.class,
+        () -> documents.alter(CollectionChanges.NONE.withDroppedIndexes("lang")));
   }
 
   @Test

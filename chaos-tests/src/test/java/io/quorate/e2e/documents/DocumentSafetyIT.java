@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.chaos.SharedCluster;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.client.CollectionChanges;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
@@ -270,7 +271,7 @@ class DocumentSafetyIT {
             Instant.parse("2024-01-01T00:00:00Z"),
             "2024-01-01T00:00:00.5Z",
             "2023-12-31T20:00-05:00");
-    documents.addIndex("indexed");
+    documents.alter(CollectionChanges.NONE.withAddedIndexes("indexed"));
     for (var i = 0; i < times.size(); i++) {
       documents.insert("t" + i, VECTOR, Map.of("indexed", times.get(i), "plain", times.get(i)));
     }

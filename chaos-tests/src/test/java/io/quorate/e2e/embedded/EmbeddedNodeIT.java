@@ -150,10 +150,10 @@ class EmbeddedNodeIT {
       await().until(() -> replication.status().connectedReplicas() == 1);
       assertEquals(primary.address(), replication.status().primary().orElseThrow().address());
       assertEquals(primary.name(), replication.status().primary().orElseThrow().name());
-      var replicaStatus = replication.replicas().getFirst();
+      var replicaStatus = replication.status().replicas().getFirst();
       assertEquals(replica.name(), replicaStatus.name());
       assertEquals(replica.address(), replicaStatus.address());
-      await().until(() -> replication.stats().bytesSent() > 0);
+      await().until(() -> replication.status().stats().bytesSent() > 0);
 
       long epoch = replica.promoteToPrimary().epoch();
       assertEquals(epoch, primary.demoteToReplica(replica.address()).epoch());
@@ -329,10 +329,10 @@ class EmbeddedNodeIT {
     assertThrows(
         InvalidArgumentException.class,
         () -> replication.configure(node.address(), ReplicationSettings.replicaOf("other:7400")));
-    assertEquals(1_000_000, replication.stats().logSize().orElseThrow());
+    assertEquals(1_000_000, replication.status().stats().logSize().orElseThrow());
     cluster.stop("n1");
     cluster.start("n1");
-    assertEquals(5000, node.client().replication().stats().logSize().orElseThrow());
+    assertEquals(5000, node.client().replication().status().stats().logSize().orElseThrow());
   }
 
   @Test

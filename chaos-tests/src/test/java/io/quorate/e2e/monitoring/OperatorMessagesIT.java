@@ -42,7 +42,9 @@ class OperatorMessagesIT {
         // Require the condition to hold for a while, because the primary updates the count of sent
         // bytes only periodically.
         .during(Duration.ofMillis(500))
-        .until(() -> client.replication().stats().bytesSent(), sent -> sent > 0 && sent < 50_000);
+        .until(
+            () -> client.replication().status().stats().bytesSent(),
+            sent -> sent > 0 && sent < 50_000);
   }
 
   @Test

@@ -264,7 +264,7 @@ class ReplicationModeIT {
     // be detected only after replication.replica_timeout (60 s).
     await()
         .until(
-            () -> client.replication().replicas().getFirst().progress().state(),
+            () -> client.replication().status().replicas().getFirst().progress().state(),
             ReplicaState.DISCONNECTED::equals);
     assertEquals(0, client.replication().status().connectedReplicas());
     assertResponse(200, "\"connected_replicas\":0", get(n1, "/replication/status"));
@@ -294,7 +294,9 @@ class ReplicationModeIT {
     n2.start();
     n2.awaitState(NodeStatus.State.HALTED);
     var replica =
-        await().until(() -> client.replication().replicas().getFirst(), NodeStatus::reachable);
+        await()
+            .until(
+                () -> client.replication().status().replicas().getFirst(), NodeStatus::reachable);
 
     assertAll(
         () -> assertResponse(503, reason, get(n2, "/kv/get/k")),
@@ -319,11 +321,11 @@ class ReplicationModeIT {
   }
 
   private void assertResyncCountsAsSent() {
-    var before = client.replication().stats().bytesSent();
+    var before = client.replication().status().stats().bytesSent();
     var _ = client.admin().startResync("n2");
     await().until(() -> client.admin().resyncStatus("n2").state(), ResyncStatus.State.DONE::equals);
     await().until(() -> client.replication().status().upToDate());
-    var stats = client.replication().stats();
+    var stats = client.replication().status().stats();
     assertAll(
         () -> assertTrue(stats.bytesSent() - before >= 500_000, before + ", then " + stats),
         () ->

@@ -249,7 +249,7 @@ class RollbackSafetyIT {
 
     var rollback = after.replication().rollbacks().getFirst();
     assertEquals(
-        List.of(SUPERSEDED), statuses(after.replication().replayIncludingUnverified(rollback)));
+        List.of(SUPERSEDED), statuses(after.replication().replay(rollback, true, _ -> {})));
     assertEquals(Map.of("deleted", "lost", "rewritten", "newer"), scanAll(after));
   }
 

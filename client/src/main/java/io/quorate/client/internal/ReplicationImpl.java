@@ -7,7 +7,6 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.Replication;
 import io.quorate.client.ReplicationMode;
 import io.quorate.client.ReplicationSettings;
-import io.quorate.client.ReplicationStats;
 import io.quorate.client.ReplicationStatus;
 import io.quorate.client.Rollback;
 import io.quorate.client.RolledBackRecord;
@@ -46,16 +45,6 @@ record ReplicationImpl(UnaryRpcClient unary, KvImpl kv, Duration timeout) implem
   @Override
   public ReplicationStatus status() {
     return StatusDecoder.cluster(unary.status(timeout)).replication();
-  }
-
-  @Override
-  public ReplicationStats stats() {
-    return status().stats();
-  }
-
-  @Override
-  public List<NodeStatus> replicas() {
-    return status().replicas();
   }
 
   @Override
@@ -168,11 +157,6 @@ record ReplicationImpl(UnaryRpcClient unary, KvImpl kv, Duration timeout) implem
   @Override
   public List<RolledBackRecord> replay(Rollback rollback) {
     return replay(rollback, /* includeUnverified= */ false, written -> {});
-  }
-
-  @Override
-  public List<RolledBackRecord> replayIncludingUnverified(Rollback rollback) {
-    return replay(rollback, /* includeUnverified= */ true, written -> {});
   }
 
   @Override
