@@ -37,6 +37,7 @@ import io.quorate.embedded.EmbeddedNode;
 import io.quorate.embedded.EmbeddedNodeBuilder;
 import io.quorate.embedded.Quorate;
 import io.quorate.harness.os.PortAllocator;
+import io.quorate.server.api.StartupException;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -463,6 +464,52 @@ class EmbeddedNodeIT {
       first.client().admin().forceRemoveNode("n2");
       var failure = assertThrows(RuntimeException.class, second::start);
       assertTrue(String.valueOf(failure.getMessage()).contains("removed"), failure::toString);
+    }
+  }
+
+  /** Without its peer, a new voter waits to bootstrap, and a restarted one waits for a leader. */
+  @Test
+  void startGivesUpWithTheReasonAndReleasesItsResources(@TempDir Path dataDir) {
+    int port1 = PortAllocator.block();
+    int port2 = PortAllocator.block();
+    String[] members = {"n1=127.0.0.1:" + port1, "n2=127.0.0.1:" + port2};
+    var first = voter("n1").dataDir(dataDir).listen("127.0.0.1", port1).members(members);
+    assertStartTimesOut(first, "n2");
+
+    // The same directory and ports can be used again.
+    var starting = CompletableFuture.supplyAsync(first.startTimeout(Cluster.TIMEOUT)::start);
+    try (var second = startVoter("n2", port2, members);
+        var _ = starting.join()) {
+      second.client().kv().put(KEY, VALUE);
+    }
+    assertStartTimesOut(first, "leader");
+  }
+
+  private static void assertStartTimesOut(EmbeddedNodeBuilder builder, String reason) {
+    builder.startTimeout(Duration.ofSeconds(2));
+    var message = assertThrows(StartupException.class, () -> builder.start().close()).toString();
+    assertTrue(
+        message.matches(".*n1 was not ready within the startTimeout of 2s: .*" + reason + ".*"),
+        message);
+  }
+
+  @Test
+  void builderRejectsExtremeValues() {
+    var builder = Quorate.embedded();
+    for (var timeout :
+        List.of(
+            Duration.ofSeconds(Long.MIN_VALUE),
+            Duration.ZERO,
+            Duration.ofNanos(1),
+            Duration.ofSeconds(Long.MAX_VALUE))) {
+      var failure =
+          assertThrows(IllegalArgumentException.class, () -> builder.startTimeout(timeout));
+      assertTrue(failure.toString().contains("startTimeout must be between 1ms and 24d"));
+    }
+    for (int port : new int[] {Integer.MIN_VALUE, 0, 65_534, Integer.MAX_VALUE}) {
+      var failure =
+          assertThrows(IllegalArgumentException.class, () -> builder.listen("127.0.0.1", port));
+      assertTrue(failure.toString().contains("port must be between 1 and 65533"));
     }
   }
 

@@ -1,6 +1,8 @@
 package io.quorate.embedded;
 
 import io.quorate.client.QuorateClient;
+import io.quorate.client.internal.DurationText;
+import io.quorate.client.internal.Ranges;
 import io.quorate.server.ServerNodes;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.CloseableStack;
@@ -14,9 +16,14 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +44,7 @@ public final class EmbeddedNodeBuilder {
   private static final String HOST = "listen.host";
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
+  private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(5);
 
   /**
    * The default settings of an embedded node. They keep its footprint small, tolerate a busy
@@ -52,6 +60,7 @@ public final class EmbeddedNodeBuilder {
   private final Map<String, String> settings = new TreeMap<>();
   private @Nullable Path dataDir;
   private @Nullable String joinAddress;
+  private Duration startTimeout = Duration.ofMinutes(1);
 
   EmbeddedNodeBuilder() {}
 
@@ -82,6 +91,7 @@ public final class EmbeddedNodeBuilder {
    *     ports
    */
   public EmbeddedNodeBuilder listen(String host, int port) {
+    Ranges.between("port", port, 1, 65_533);
     return set(HOST, host).set("listen.base_port", Integer.toString(port));
   }
 
@@ -195,8 +205,21 @@ public final class EmbeddedNodeBuilder {
   }
 
   /**
+   * Sets how long {@link #start} waits for the node to become ready. The default is 1 minute. A
+   * node that must copy much data may need more.
+   *
+   * @param timeout from 1 millisecond to 24 days
+   * @throws IllegalArgumentException if the timeout is out of range
+   */
+  public EmbeddedNodeBuilder startTimeout(Duration timeout) {
+    startTimeout = Ranges.timeout("startTimeout", timeout);
+    return this;
+  }
+
+  /**
    * Starts the node and blocks until it serves clients, which requires a leader. A single-node
-   * cluster elects itself; any other node waits for the members that it needs.
+   * cluster elects itself; any other node waits for the members that it needs. Voters that need
+   * each other, because they bootstrap or restart together, must therefore start concurrently.
    *
    * <p>A restarted primary is the exception. It cannot serve until a replica has confirmed that it
    * is still the primary, so this method returns once the primary is waiting for that confirmation,
@@ -204,20 +227,23 @@ public final class EmbeddedNodeBuilder {
    * out.
    *
    * @return the running node, which the caller must close
-   * @throws RuntimeException if the node cannot start or has halted; the message says why, and what
-   *     to do
+   * @throws RuntimeException if the node cannot start, has halted, or is not ready within the
+   *     {@link #startTimeout}; the message says why. The node is then stopped, and its ports and
+   *     directory are released.
    */
   public EmbeddedNode start() {
     CloseableStack resources = new CloseableStack();
     try {
       return start(resources);
-    } catch (IOException | InterruptedException | RuntimeException e) {
+    } catch (IOException | InterruptedException | ExecutionException | RuntimeException e) {
       EmbeddedNode.closeUninterruptibly(resources);
       throw unchecked(e);
     }
   }
 
-  private EmbeddedNode start(CloseableStack resources) throws IOException, InterruptedException {
+  private EmbeddedNode start(CloseableStack resources)
+      throws IOException, InterruptedException, ExecutionException {
+    long deadline = System.nanoTime() + startTimeout.toNanos();
     NodeConfig config = config(dataDir == null ? createTemporaryDirectory(resources) : dataDir);
     ServerNode node = resources.add(ServerNodes.create(config));
     String name = config.nodeName();
@@ -231,21 +257,41 @@ public final class EmbeddedNodeBuilder {
     // The first gRPC call in a JVM is slow, so make it while the node is still starting.
     CompletableFuture<?> warmUpCall =
         CompletableFuture.runAsync(() -> client.admin().localStatus(config.grpcAddress()));
-    node.serve();
-    while (node.notReadyReason().isPresent()) {
-      var status = node.status();
-      if (node.retiredReason().isPresent() || NodeState.of(status) == NodeState.HALTED) {
-        throw new StartupException(node.retiredReason().orElse(status.getReason()));
-      }
-      if (NodeState.of(status) == NodeState.UNCONFIRMED
-          || (NodeState.of(status) == NodeState.ISOLATED
-              && status.getMirror().getAppliedIndex() > 0)) {
-        break;
+    // Opening the node can wait for other members indefinitely, so it needs a thread of its own.
+    var opening =
+        new FutureTask<>(
+            () -> {
+              node.serve();
+              return true;
+            });
+    Thread opener = Thread.ofPlatform().name("quorate-start").start(opening);
+    resources.add(opener::join);
+    resources.add(opener::interrupt);
+    while (!(opening.isDone() && opening.get() && hasStarted(node))) {
+      if (System.nanoTime() - deadline > 0) {
+        throw new StartupException(
+            "%s was not ready within the startTimeout of %s: %s"
+                .formatted(
+                    name,
+                    DurationText.format(startTimeout),
+                    node.notReadyReason().orElse("starting")));
       }
       Thread.sleep(POLL_INTERVAL);
     }
     var _ = warmUpCall.handle((status, error) -> status).join();
     return new EmbeddedNode(config, node, client, resources);
+  }
+
+  private static boolean hasStarted(ServerNode node) {
+    if (node.notReadyReason().isEmpty()) {
+      return true;
+    }
+    var status = node.status();
+    if (node.retiredReason().isPresent() || NodeState.of(status) == NodeState.HALTED) {
+      throw new StartupException(node.retiredReason().orElse(status.getReason()));
+    }
+    return NodeState.of(status) == NodeState.UNCONFIRMED
+        || (NodeState.of(status) == NodeState.ISOLATED && status.getMirror().getAppliedIndex() > 0);
   }
 
   private static Path createTemporaryDirectory(CloseableStack resources) throws IOException {
@@ -254,8 +300,10 @@ public final class EmbeddedNodeBuilder {
     return directory;
   }
 
-  private static RuntimeException unchecked(Exception failure) {
+  private static RuntimeException unchecked(Throwable failure) {
     return switch (failure) {
+      case ExecutionException e -> unchecked(Objects.requireNonNull(e.getCause()));
+      case Error error -> throw error;
       case RuntimeException unchecked -> unchecked;
       case IOException e -> new UncheckedIOException(e);
       default -> {
@@ -294,10 +342,11 @@ public final class EmbeddedNodeBuilder {
     return NodeConfig.load(null, Map.of(), effective);
   }
 
-  private static String fetchNodeName(String address, NodeConfig config) {
+  private String fetchNodeName(String address, NodeConfig config) {
     try (QuorateClient client =
         NodeClients.builder(config, TransportSecurity.load(config)).endpoints(address).build()) {
-      return client.admin().localStatus(address).name();
+      Duration timeout = Collections.min(List.of(startTimeout, JOIN_TIMEOUT));
+      return client.admin().withTimeout(timeout).localStatus(address).name();
     }
   }
 }
