@@ -9,7 +9,7 @@ types=$(mktemp)
 trap 'rm -f "$types"' EXIT
 
 jdk export "$types"
-quorate collection create jdk --dimension 256 --text name --text comment --index module
+quorate collection create jdk --if-not-exists --dimension 256 --text name --text comment --index module
 quorate doc import jdk "$types"
 
 echo; echo "Full-text search:"

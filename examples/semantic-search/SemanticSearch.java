@@ -38,12 +38,16 @@ class SemanticSearch {
 
     try (var client = QuorateClient.connect(arguments[0] + "?timeout=30s")) {
       var collection = client.collection("documentation");
-      collection.create(CollectionOptions.vectors(model.dimension(), DistanceMetric.COSINE));
+      collection.createIfAbsent(
+          CollectionOptions.vectors(model.dimension(), DistanceMetric.COSINE));
       var texts = collection.withEmbeddings(embedder, "text");
       var paragraphs = paragraphs(Path.of(arguments[1]));
       System.out.printf("Embedding %d paragraphs ...%n", paragraphs.size());
       for (var start = 0; start < paragraphs.size(); start += 100) {
-        texts.insertAll(paragraphs.subList(start, Math.min(start + 100, paragraphs.size())));
+        // A batch is atomic, so an earlier run has stored all of it or none.
+        if (collection.get(paragraphs.get(start).id()).isEmpty()) {
+          texts.insertAll(paragraphs.subList(start, Math.min(start + 100, paragraphs.size())));
+        }
       }
 
       for (var question : questions) {

@@ -13,8 +13,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -49,13 +51,31 @@ class DocumentedExamplesIT {
   }
 
   @Test
-  void threeVoters(@TempDir Path dir) {
-    try (EmbeddedNode first = Quorate.embedded().name("n1").dataDir(dir.resolve("n1")).start();
+  void threeVoters() {
+    try (EmbeddedNode first = Quorate.embedded().name("n1").start();
         EmbeddedNode second = Quorate.embedded().name("n2").join(first.address()).start();
         EmbeddedNode third = Quorate.embedded().name("n3").join(first.address()).start()) {
       second.client().kv().put("user:1", "Ada");
       assertEquals("Ada", third.client().kv().get("user:1").valueString().orElseThrow());
     }
+  }
+
+  @Test
+  void persistentVotersStartAgain(@TempDir Path dir) {
+    persistentVoters(dir);
+    persistentVoters(dir);
+  }
+
+  private static void persistentVoters(Path dir) {
+    String[] members = {"n1=127.0.0.1:7500", "n2=127.0.0.1:7510", "n3=127.0.0.1:7520"};
+    List<CompletableFuture<EmbeddedNode>> nodes = new ArrayList<>();
+    for (int i = 0; i < 3; i++) {
+      var builder = Quorate.embedded().dataDir(dir.resolve("n" + (i + 1))).members(members);
+      builder.listen("127.0.0.1", 7500 + 10 * i);
+      nodes.add(CompletableFuture.supplyAsync(builder::start, Thread::startVirtualThread));
+    }
+    nodes.getFirst().join().client().kv().put("user:1", "Ada");
+    nodes.forEach(node -> node.join().close());
   }
 
   @Test
