@@ -256,13 +256,13 @@
         <artifactId>lucene-core</artifactId>
         <version>10.6.0</version>
       </dependency>
-      <!-- Word splitting, stemming and stop words. Read docs/design/documents.md before upgrading. -->
+      <!-- Word splitting, stemming and stop words. Read docs/development/design/documents.md before upgrading. -->
       <dependency>
         <groupId>org.apache.lucene</groupId>
         <artifactId>lucene-analysis-common</artifactId>
         <version>10.6.0</version>
       </dependency>
-      <!-- Unicode segmentation and folding for the text analyzer. Read docs/design/documents.md before upgrading. -->
+      <!-- Unicode segmentation and folding for the text analyzer. Read docs/development/design/documents.md before upgrading. -->
       <dependency>
         <groupId>org.apache.lucene</groupId>
         <artifactId>lucene-analysis-icu</artifactId>
@@ -346,7 +346,7 @@
         <scope>import</scope>
         <type>pom</type>
       </dependency>
-      <!-- The HTTP server. Only Jetty's core is used: Javalin would add 31 jars and half as much startup time again (docs/design/apis.md). -->
+      <!-- The HTTP server. Only Jetty's core is used: Javalin would add 31 jars and half as much startup time again (docs/development/design/apis.md). -->
       <dependency>
         <groupId>org.eclipse.jetty</groupId>
         <artifactId>jetty-server</artifactId>
@@ -869,7 +869,7 @@
       </build>
     </profile>
 
-    <!-- The test tiers; see docs/testing.md. -->
+    <!-- The test tiers; see docs/development/testing.md. -->
     <profile>
       <id>integration</id>
       <properties>

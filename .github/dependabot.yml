@@ -9,7 +9,7 @@ updates:
         update-types: [minor, patch]
     ignore:
       - dependency-name: "io.quorate:*"
-      # A node refuses to start with an untested version. See docs/design/ratis-workarounds.md.
+      # A node refuses to start with an untested version. See docs/development/design/ratis-workarounds.md.
       - dependency-name: "org.apache.ratis:*"
       # The code generators must not be newer than the libraries that applications use. See pom.xml.
       - dependency-name: "com.google.protobuf:protoc"

@@ -1,4 +1,4 @@
-# Runs the default and integration test tiers; see docs/testing.md.
+# Runs the default and integration test tiers; see docs/development/testing.md.
 name: CI
 
 on:

@@ -1,5 +1,5 @@
 # Runs the chaos tier, the soak and recall tests, the fuzzers and the package tests.
-# .ci/nightly runs the same jobs locally; see docs/testing.md.
+# .ci/nightly runs the same jobs locally; see docs/development/testing.md.
 #
 # Three jobs need a self-hosted x64 runner with Maven, Node.js and passwordless sudo:
 # - storage and nemesis limit disk bandwidth, memory and CPU time with cgroup v1, and GitHub's runners have only cgroup v2.

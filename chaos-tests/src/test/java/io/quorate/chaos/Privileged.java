@@ -18,7 +18,7 @@ public final class Privileged {
   public static void require(String feature, Optional<String> missing) {
     if (missing.isPresent()) {
       throw new AssertionError(
-          "cannot test %s: %s; see the prerequisites in docs/testing.md"
+          "cannot test %s: %s; see the prerequisites in docs/development/testing.md"
               .formatted(feature, missing.get()));
     }
   }

@@ -15,7 +15,7 @@ import io.quorate.server.ratis.RatisGroup;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** Enforces which tests may start nodes, and how; see docs/testing.md. */
+/** Enforces which tests may start nodes, and how; see docs/development/testing.md. */
 class TestRulesTest {
   private static final JavaClasses TESTS =
       new ClassFileImporter().importPath(Path.of("target", "test-classes"));

@@ -2,7 +2,8 @@ package io.quorate.chaos;
 
 /**
  * The JUnit tags that assign a test to a tier. A test has at most one of them, apart from {@link
- * #SERIAL}, and a test without one runs with {@code -Pintegration}. See docs/testing.md.
+ * #SERIAL}, and a test without one runs with {@code -Pintegration}. See
+ * docs/development/testing.md.
  */
 public final class Tier {
   /**

@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * An off-heap hash table with the record headers of all keys, or of as many as fit. A write needs
  * the version and hash of the record that it replaces, and reading that record from a large store
- * costs several times as much as the rest of the write. See docs/design/write-path.md.
+ * costs several times as much as the rest of the write. See docs/development/design/write-path.md.
  *
  * <p>The table only mirrors stored data, so its contents never affect the result of a command.
  * Thread-safe.

@@ -18,7 +18,7 @@ import org.rocksdb.RocksDBException;
  * Keeps compactions within the spare disk space, and starts those that free space. RocksDB's own
  * compactions of a column family are suspended while the largest possible one might not fit, which
  * also turns off its write stalls. {@link SpaceReclaimer} then compacts the family instead. See
- * docs/design/storage.md. No method may be called on the apply thread.
+ * docs/development/design/storage.md. No method may be called on the apply thread.
  */
 public final class CompactionControl {
   /** The families that can be large, except for the change log, whose files are only moved. */

@@ -7,7 +7,7 @@ import java.util.Locale;
 
 /**
  * Counts the work of one log entry, so that applying it takes bounded CPU time and memory. See
- * docs/design/write-path.md.
+ * docs/development/design/write-path.md.
  *
  * <p>The count decides results, so it must be the same on every node. It covers logical reads and
  * writes and never depends on time, caches or the layout of files. <b>The limits, the weights and

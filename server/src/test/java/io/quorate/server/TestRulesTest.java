@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Enforces which tests may start a node or a Ratis server; see docs/testing.md. */
+/** Enforces which tests may start a node or a Ratis server; see docs/development/testing.md. */
 class TestRulesTest {
   private static final JavaClasses TESTS =
       new ClassFileImporter().importPath(Path.of("target", "test-classes"));

@@ -15,11 +15,11 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that every row of docs/features.md names a test or a measurement, and that the counts
- * match the rows. {@link DocumentationLinksTest} checks that the linked files exist.
+ * Checks that every row of docs/development/features.md names a test or a measurement, and that the
+ * counts match the rows. {@link DocumentationLinksTest} checks that the linked files exist.
  */
 class FeaturesPageTest {
-  private static final Path PAGE = Path.of("..", "docs", "features.md");
+  private static final Path PAGE = Path.of("..", "docs", "development", "features.md");
   private static final List<String> SECTIONS =
       List.of("Overview", "Nexus", "Synap", "Vectorizer", "Platform", "Needle");
   private static final Pattern ID_RANGE = Pattern.compile("([A-Z]{2}-)?(\\d+)(?: to (\\d+))?");

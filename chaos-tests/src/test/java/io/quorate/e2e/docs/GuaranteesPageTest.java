@@ -33,7 +33,7 @@ class GuaranteesPageTest {
 
   @Test
   void linkedTestsExist() throws IOException {
-    for (Path page : List.of(PAGE, Path.of("..", "docs", "testing.md"))) {
+    for (Path page : List.of(PAGE, Path.of("..", "docs", "development", "testing.md"))) {
       var links = TestLink.findAll(page, Files.readString(page));
       assertEquals(List.of(), links.stream().filter(link -> !link.exists()).toList());
     }
@@ -41,7 +41,8 @@ class GuaranteesPageTest {
 
   @Test
   void everySafetyWorkaroundLinksToAPatchThatDisablesIt() throws IOException {
-    String page = Files.readString(Path.of("..", "docs", "design", "ratis-workarounds.md"));
+    String page =
+        Files.readString(Path.of("..", "docs", "development", "design", "ratis-workarounds.md"));
     int start = page.indexOf("## Safety and durability");
     var rows = ROW.matcher(page.substring(start, page.indexOf("\n## ", start))).results();
     assertEquals(

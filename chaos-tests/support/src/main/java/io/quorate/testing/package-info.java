@@ -1,4 +1,7 @@
-/** The seeds, counts, timeouts and HTTP checks that all tests share; see docs/testing.md. */
+/**
+ * The seeds, counts, timeouts and HTTP checks that all tests share; see
+ * docs/development/testing.md.
+ */
 @NullMarked
 package io.quorate.testing;
 

@@ -22,7 +22,8 @@ import java.util.stream.Stream;
 
 /**
  * Detects which rolled-back keys and documents have been changed again since the rollback, so that
- * replaying the lost writes does not overwrite newer data (docs/design/primary-replica.md).
+ * replaying the lost writes does not overwrite newer data
+ * (docs/development/design/primary-replica.md).
  *
  * <p>Changes are ordered by term and then by log index, because indexes are reused after a restore
  * or a forced promotion, whereas terms are not. Callers must first add the writes of earlier

@@ -36,8 +36,8 @@ import java.util.function.Consumer;
 
 /**
  * Compares a saved set of rolled-back writes with the cluster's current data and change history,
- * and reapplies the writes (docs/design/primary-replica.md). An instance serves one call, on one
- * thread.
+ * and reapplies the writes (docs/development/design/primary-replica.md). An instance serves one
+ * call, on one thread.
  */
 final class RollbackReplay {
   /**

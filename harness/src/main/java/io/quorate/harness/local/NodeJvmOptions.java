@@ -28,7 +28,7 @@ public enum NodeJvmOptions {
 
   /**
    * The production options, adjusted for short-lived nodes that share a machine: those of {@code
-   * quorate up} and of the tests. See {@code docs/design/runtime.md}.
+   * quorate up} and of the tests. See {@code docs/development/design/runtime.md}.
    */
   LOCAL("quorate.aot");
 

@@ -6,7 +6,7 @@ import java.util.function.BooleanSupplier;
 /**
  * Limits the total memory held by requests and replies, across gRPC, HTTP and writes forwarded by
  * other nodes. A request reserves memory before allocating it, and is rejected with {@code
- * OVERLOADED} if none is available. See docs/design/runtime.md.
+ * OVERLOADED} if none is available. See docs/development/design/runtime.md.
  *
  * <p>Clients share the memory by the rule of {@link FairLimit}. Two further rules prevent
  * starvation. First, a request may exceed the limit while all other requests hold at most a quarter
@@ -14,7 +14,7 @@ import java.util.function.BooleanSupplier;
  * allowance, so large ones cannot lock them out.
  *
  * <p>While the process is under memory pressure, a large request is admitted only if other large
- * requests hold at most 1/32 of the limit. See docs/design/runtime.md.
+ * requests hold at most 1/32 of the limit. See docs/development/design/runtime.md.
  *
  * <p>Thread-safe.
  */

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * An immutable list of the backups and restores recorded in a repository. It determines which
  * backups have expired, and which timeline (a history of the data, which branches at each restore)
- * is current. See docs/design/backups.md.
+ * is current. See docs/development/design/backups.md.
  *
  * <p>Entries of one cluster are ordered by log position, and entries of different clusters by
  * sequence number. Timestamps are used only for backups whose entry is lost.

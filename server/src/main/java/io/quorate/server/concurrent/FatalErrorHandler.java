@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Each node has one instance, which is the uncaught exception handler of all its threads.
  * Threads created through {@link NodeThreads} inherit the handler of the creating thread, so
- * several nodes in one JVM fail independently. See docs/design/runtime.md.
+ * several nodes in one JVM fail independently. See docs/development/design/runtime.md.
  */
 public final class FatalErrorHandler implements Thread.UncaughtExceptionHandler, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FatalErrorHandler.class);

@@ -8,7 +8,7 @@ import java.util.Optional;
 
 /**
  * The split of {@code memory.budget} among the parts of a node. {@link HeapShare} divides the heap
- * further. All sizes are in bytes. See docs/design/runtime.md.
+ * further. All sizes are in bytes. See docs/development/design/runtime.md.
  */
 public record MemoryBudget(
     long totalBytes,

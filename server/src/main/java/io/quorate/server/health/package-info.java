@@ -1,5 +1,6 @@
 /**
- * The health of a member, derived from the work that it gets done (docs/design/health.md).
+ * The health of a member, derived from the work that it gets done
+ * (docs/development/design/health.md).
  *
  * <p>{@link io.quorate.server.health.HealthMonitor} collects the faults of this member from its
  * log, its {@link io.quorate.server.health.PeerLinks} and its {@link

@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The replication mode that this node enforces while it is the leader. It is stored in the metadata
- * of the current epoch, and overrides every node's configuration (docs/design/primary-replica.md).
- * Only the appointed primary of a first epoch uses its own configured mode, unless it was
- * configured as a replica, as a witness or without a mode.
+ * of the current epoch, and overrides every node's configuration
+ * (docs/development/design/primary-replica.md). Only the appointed primary of a first epoch uses
+ * its own configured mode, unless it was configured as a replica, as a witness or without a mode.
  *
  * @param name the name of the mode: consensus, async, semi-sync or sync
  * @param syncQuorum the number of replicas that a write waits for in sync mode

@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 /**
  * Decides whether a restarted primary may serve requests. A replica may have been promoted while
  * the primary was down, and getting no response from a replica does not rule that out. See
- * docs/design/primary-replica.md.
+ * docs/development/design/primary-replica.md.
  */
 public final class EpochConfirmation {
   private EpochConfirmation() {}

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * Lets a follower process AppendEntries requests directly on the connection's event loop. gRPC's
  * default pool would wake two more threads per request: one to process it and one to request the
  * next message. Ratis' own pool would wake a third one to build the reply, which the event loop
- * must then send anyway (docs/design/write-path.md).
+ * must then send anyway (docs/development/design/write-path.md).
  *
  * <p>Requests and replies that might block are still handed to a thread pool. Thread-safe.
  */

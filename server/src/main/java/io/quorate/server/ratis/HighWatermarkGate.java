@@ -33,7 +33,8 @@ import org.slf4j.LoggerFactory;
  * see it.
  *
  * <p>An elected leader in sync mode also keeps its own writes here, until the {@link SyncQuorum}
- * has stored them or an entry of a later term is committed (docs/design/primary-replica.md).
+ * has stored them or an entry of a later term is committed
+ * (docs/development/design/primary-replica.md).
  *
  * <p>Ratis' state machine updater thread offers entries in log order and applies those that are
  * already sufficiently replicated. The {@code quorate-watermark} thread applies those that had to

@@ -83,7 +83,8 @@ final class RatisProperties {
     GrpcConfigKeys.Server.setHost(properties, settings.bindHost());
     GrpcConfigKeys.Server.setPort(properties, settings.port());
     // Use separate event loops for incoming calls. An append may wait for responses to this node's
-    // outgoing calls, which arrive on the other event loops (docs/design/write-path.md).
+    // outgoing calls, which arrive on the other event loops
+    // (docs/development/design/write-path.md).
     GrpcConfigKeys.Server.setWorkerGroupSize(properties, 2);
     GrpcConfigKeys.Server.setBossGroupSize(properties, 1);
     // Send heartbeats on a separate gRPC channel, so that they are not delayed behind log entries.
@@ -133,7 +134,7 @@ final class RatisProperties {
     RaftServerConfigKeys.Log.Appender.setBufferByteLimit(
         properties, SizeInBytes.valueOf(settings.appenderBytes()));
     // Limit each AppendEntries request to half the capacity of a follower's log queue, so that a
-    // single request never fills the queue (docs/design/write-path.md).
+    // single request never fills the queue (docs/development/design/write-path.md).
     RaftServerConfigKeys.Log.Appender.setBufferElementLimit(properties, 2048);
     // The queue of unwritten entries is on the heap, and fills up while the disk stalls.
     RaftServerConfigKeys.Log.setQueueByteLimit(

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Contrary to section 4.2.2 of the Raft dissertation, Ratis 3.3.0 does not let a voter campaign
  * once it has the entry that removes or demotes it. If it had the longest log, it would also deny
- * the vote that the others need. See "Joining and leaving" in {@code docs/design/membership.md}.
+ * the vote that the others need. See "Joining and leaving" in {@code
+ * docs/development/design/membership.md}.
  *
  * @param matchIndex the last index that a voter, including the leader, has fsynced
  */

@@ -5,7 +5,7 @@ import java.util.Optional;
 
 /**
  * Checks Netty's epoll transport, without which a node cannot set TCP timeouts
- * (docs/design/membership.md).
+ * (docs/development/design/membership.md).
  */
 public final class NativeTransport {
   private NativeTransport() {}

@@ -5,8 +5,9 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Replaces the Ratis 3.3.0 class of the same name, which loses a signal that arrives after a thread
- * has checked for work but before it waits (docs/design/ratis-workarounds.md). This version retains
- * the signal until the next wait. It supports one waiting thread, which is all that Ratis needs.
+ * has checked for work but before it waits (docs/development/design/ratis-workarounds.md). This
+ * version retains the signal until the next wait. It supports one waiting thread, which is all that
+ * Ratis needs.
  *
  * <p>The replacement takes effect only if the server's jar precedes Ratis' jars on the class path.
  * RATIS-2152 proposed a fix. Tested by {@code AwaitForSignalTest} and {@code ClassPathTest}.

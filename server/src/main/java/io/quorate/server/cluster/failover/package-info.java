@@ -17,7 +17,7 @@
  * election timeout would.
  *
  * <p>The followers proceed in the same way if the leader announces its resignation, or if they find
- * it faulty (docs/design/health.md).
+ * it faulty (docs/development/design/health.md).
  *
  * <p>Safety depends only on Raft: nothing in this package modifies a vote, a term or a log. Rate
  * limiting bounds the effect of false alarms, such as a firewall that refuses connections to a live

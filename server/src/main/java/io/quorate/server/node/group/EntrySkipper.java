@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Every decision comes from applying the entry to a copy of the state, so no member removes a
  * command that it can apply. Unless the failure depends on memory, all remove the same ones. See
- * docs/design/storage.md. Not thread-safe.
+ * docs/development/design/storage.md. Not thread-safe.
  */
 public final class EntrySkipper implements AutoCloseable {
   /**

@@ -30,7 +30,7 @@ import org.slf4j.Logger;
  * AcknowledgedAppendsIT}.
  */
 /*
- * Ratis 3.3.0 sends false acknowledgments in three cases (docs/design/ratis-workarounds.md).
+ * Ratis 3.3.0 sends false acknowledgments in three cases (docs/development/design/ratis-workarounds.md).
  *
  * First, an append that starts at the same index as an in-flight append is treated as a duplicate,
  * regardless of its length (NavigableIndices.alreadyExists), so entries are acknowledged that were

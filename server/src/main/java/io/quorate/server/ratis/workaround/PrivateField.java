@@ -129,7 +129,7 @@ public enum PrivateField {
 
   private IllegalStateException unsupported(Exception cause) {
     return new IllegalStateException(
-        "unsupported Ratis version: cannot access the private field %s.%s; see docs/design/ratis-workarounds.md"
+        "unsupported Ratis version: cannot access the private field %s.%s; see docs/development/design/ratis-workarounds.md"
             .formatted(owner, fieldName),
         cause);
   }

@@ -8,9 +8,9 @@ import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollSocketChannelConf
 /**
  * Sets {@code TCP_USER_TIMEOUT} on Ratis' outgoing connections, so that a connection whose packets
  * are being dropped closes quickly. Ratis 3.3.0 has no such setting and keeps the connection for
- * about 15 minutes, during which two followers cannot elect a leader (docs/design/membership.md).
- * Tested by {@code SilentConnectionsIT}. This class can be removed when Ratis makes its channels to
- * other servers configurable.
+ * about 15 minutes, during which two followers cannot elect a leader
+ * (docs/development/design/membership.md). Tested by {@code SilentConnectionsIT}. This class can be
+ * removed when Ratis makes its channels to other servers configurable.
  *
  * <p>Netty loads this class through {@code ServiceLoader}.
  */

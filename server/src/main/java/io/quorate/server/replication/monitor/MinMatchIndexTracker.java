@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 /**
  * Tracks the highest log index that every member has stored. The leader computes the index and
  * sends it to the followers, because any of them may become the next leader and have to serve a
- * member that was down (docs/design/storage.md).
+ * member that was down (docs/development/design/storage.md).
  */
 public final class MinMatchIndexTracker implements BackgroundTask.Work {
   /** How often {@link #run} must be called. */

@@ -11,7 +11,7 @@ import java.util.function.Function;
 /**
  * A change of the replication mode. The change is implemented by promoting the current leader
  * again, which starts a new epoch that records the new mode. It therefore needs no protocol or log
- * entry type of its own (docs/design/primary-replica.md).
+ * entry type of its own (docs/development/design/primary-replica.md).
  *
  * @param mode async, semi-sync or sync
  * @param syncQuorum the number of replicas that sync mode waits for; 1 in the other modes

@@ -39,8 +39,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stores the writes that a promotion or a restore discarded on this node, so that an operator can
- * inspect and replay them (docs/design/primary-replica.md). Each rollback is a set of files named
- * after the epoch. The file that describes the rollback is written last. Thread-safe.
+ * inspect and replay them (docs/development/design/primary-replica.md). Each rollback is a set of
+ * files named after the epoch. The file that describes the rollback is written last. Thread-safe.
  */
 public final class RollbackStore {
   private static final Logger LOG = LoggerFactory.getLogger(RollbackStore.class);

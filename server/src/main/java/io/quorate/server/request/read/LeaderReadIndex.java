@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  * they are committed, the read index is raised to the index of the last such put.
  *
  * With three voters, the leader and a follower that asks for a read index are such a majority, so
- * the follower can check its own term instead. See docs/design/raft.md#linearizable-reads.
+ * the follower can check its own term instead. See docs/development/design/raft.md#linearizable-reads.
  */
 
 /**

@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Every read starts as a small one. After {@link #SMALL_READ_UNITS} of work, it gives up its
  * place among the small reads, and continues in time slices that rotate between clients. It keeps
- * its thread while it waits, so no work is repeated. See docs/design/isolation.md. Thread-safe.
+ * its thread while it waits, so no work is repeated. See docs/development/design/isolation.md.
+ * Thread-safe.
  */
 final class ReadScheduler implements AutoCloseable {
   /** The work after which a read is large, in the units of {@link ReadMeter#work}. */

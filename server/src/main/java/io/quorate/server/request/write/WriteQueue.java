@@ -19,7 +19,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which writes the proposer or the forwarder sends next. See docs/design/isolation.md.
+ * Decides which writes the proposer or the forwarder sends next. See
+ * docs/development/design/isolation.md.
  *
  * <p>Urgent and normal writes have separate lanes. Each lane has its own capacity and its own
  * window of bytes in flight, and its clients take turns. A release enters the urgent lane once its

@@ -15,7 +15,7 @@ import org.apache.lucene.index.SegmentInfos;
  *
  * <p>During a bulk load, segments are flushed without a graph. This policy merges them once they
  * fill a segment or the load has ended, and leaves all other segments to the wrapped policy. See
- * docs/design/documents.md. Thread-safe.
+ * docs/development/design/documents.md. Thread-safe.
  */
 final class DeferredGraphMergePolicy extends FilterMergePolicy {
   /** Limits the segments without a graph, because indexing looks up every key in each segment. */

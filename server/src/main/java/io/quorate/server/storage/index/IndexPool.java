@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses which indexes of one kind are open. An index is open, or waiting for a turn because it
- * has work to do, or closed and current. See docs/design/documents.md. Only used by the indexer.
+ * has work to do, or closed and current. See docs/development/design/documents.md. Only used by the
+ * indexer.
  */
 final class IndexPool<I extends CollectionIndex<?>> {
   /** The time that a search has to acquire the index that was opened for it. */

@@ -24,7 +24,7 @@ import org.apache.lucene.analysis.tokenattributes.TypeAttribute;
  *
  * <p>The output must never change, because every node must produce the same terms and indexes are
  * not rebuilt. A change needs a new analyzer version, which a collection records when it is created
- * (docs/design/documents.md). Thread-safe.
+ * (docs/development/design/documents.md). Thread-safe.
  */
 final class TextAnalyzer extends DelegatingAnalyzerWrapper {
 

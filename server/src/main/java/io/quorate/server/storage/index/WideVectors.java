@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * the format name stored in index files, so that name must not change.
  *
  * <p>A quantized segment has all files of a full-precision segment, plus the quantized vectors and
- * a segment attribute that marks it. See docs/design/documents.md.
+ * a segment attribute that marks it. See docs/development/design/documents.md.
  */
 public final class WideVectors extends KnnVectorsFormat {
   /**

@@ -33,9 +33,9 @@ import org.apache.ratis.util.function.CheckedFunction;
 
 /**
  * Manages Ratis' connections to the other nodes, and allows a peer's address to change. Ratis 3.3.0
- * uses the first address that it sees for the lifetime of the server (docs/design/membership.md).
- * Tested by {@code MovedNodesIT}. This class is in Ratis' package because the connections are not
- * public. Thread-safe.
+ * uses the first address that it sees for the lifetime of the server
+ * (docs/development/design/membership.md). Tested by {@code MovedNodesIT}. This class is in Ratis'
+ * package because the connections are not public. Thread-safe.
  */
 public final class PeerConnections {
   private final PeerProxyMap<GrpcServerProtocolClient> connections;

@@ -15,9 +15,9 @@ import org.apache.ratis.util.MemoizedCheckedSupplier;
 import org.apache.ratis.util.MemoizedSupplier;
 
 /**
- * Adds the fsyncs that Ratis 3.3.0 omits for its log and metadata (docs/design/storage.md). This
- * class is in Ratis' package because the server state is not public. Tested by {@code
- * FollowerMismatchTest} and {@code PowerCutIT}.
+ * Adds the fsyncs that Ratis 3.3.0 omits for its log and metadata
+ * (docs/development/design/storage.md). This class is in Ratis' package because the server state is
+ * not public. Tested by {@code FollowerMismatchTest} and {@code PowerCutIT}.
  */
 public final class DurableStorage {
   private DurableStorage() {}

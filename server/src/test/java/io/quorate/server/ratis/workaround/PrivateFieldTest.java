@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Detects a Ratis upgrade that changes the internals on which the workarounds rely. */
 class PrivateFieldTest {
   private static final String ADVICE =
-      "; adapt or remove its users (see docs/design/ratis-workarounds.md)";
+      "; adapt or remove its users (see docs/development/design/ratis-workarounds.md)";
 
   @ParameterizedTest
   @EnumSource

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Pins the terms that the text analyzer produces. If a library upgrade changes them, a new analyzer
- * version is required (docs/design/documents.md).
+ * version is required (docs/development/design/documents.md).
  */
 class TextAnalyzerTest {
   private static final String TEXT =
