@@ -9,14 +9,14 @@ types=$(mktemp)
 trap 'rm -f "$types"' EXIT
 
 jdk export "$types"
-quorate collection create jdk --if-not-exists --dimension 256 --text name --text comment --index module
+quorate collection create jdk --if-not-exists --dimension 256 --text-field name --text-field comment --index module
 quorate doc import jdk "$types"
 
 echo; echo "Full-text search:"
-quorate doc search jdk --text 'thread-safe "insertion order"' -k 5
+quorate doc search jdk --text 'thread-safe "insertion order"' --limit 5
 echo; echo "Vector search with a spelling-based embedding:"
-quorate doc search jdk --embed 'keeps the order in which elements were inserted' -k 5
+quorate doc search jdk --query 'keeps the order in which elements were inserted' --limit 5
 echo; echo "Hybrid search within one module:"
-quorate doc search jdk --text 'certificate chain' --embed 'validates certificates' --filter '{"module": "java.base"}' -k 5
+quorate doc search jdk --text 'certificate chain' --query 'validates certificates' --filter '{"module": "java.base"}' --limit 5
 echo
 jdk recall jdk

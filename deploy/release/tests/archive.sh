@@ -25,7 +25,7 @@ inside quorate kill "$(inside quorate status -o json | jq -r .leader)"
 prints '^hello$' inside quorate kv get greeting --timeout 30s
 
 step "search and backups have the modules that they need"
-inside quorate collection create pages --dimension 3 --text body --timeout 30s
+inside quorate collection create pages --dimension 3 --text-field body --timeout 30s
 inside quorate doc insert pages p1 --vector '[1, 0, 0]' --metadata '{"body": "Leader election"}' --timeout 30s
 prints p1 inside quorate doc search pages --text election --vector '[1, 0, 0]' --timeout 30s
 inside quorate backup create backups --timeout 1m

@@ -148,9 +148,9 @@ def test_watch_starts_at_a_revision_or_after_a_write(client: Client, name: str) 
 def test_lease_outlives_its_ttl_until_it_is_revoked(client: Client, name: str) -> None:
     losses = queue.Queue[str]()
     lease = client.grant_lease(3, on_lost=losses.put)
-    client.put(name, "", lease=lease.id)
+    client.put(name, "", lease_id=lease.id)
     with client.watch(f"{name}/unrenewed") as watch:
-        client.put(f"{name}/unrenewed", "", lease=client.grant_lease(3, keep_alive=False).id)
+        client.put(f"{name}/unrenewed", "", lease_id=client.grant_lease(3, keep_alive=False).id)
         assert [next_event(watch).type, next_event(watch).type] == ["put", "expire"]
     assert client.get(name) and client.get_lease(lease.id) and not lease.lost
     client.revoke_lease(lease.id)
@@ -330,7 +330,7 @@ def test_credentials(endpoints: list[str], name: str) -> None:
     # Without a token, the replica's redirect may lead to an endpoint that is not configured.
     with Client(endpoints[1], cert=cert, key=key) as client:
         written = client.put(name, "value")
-        assert client.with_options(after=written.token).get(name)
+        assert client.with_options(token=written.token).get(name)
         assert len(client.status()["nodes"]) == 3
     # The client retries until its deadline, which may interrupt the last attempt.
     with (

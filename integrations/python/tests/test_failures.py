@@ -251,7 +251,7 @@ def test_closing_ends_an_iteration_in_another_thread(close: Callable[..., None])
 
 @pytest.mark.parametrize("failure", [FROZEN, REFUSED, error("PERMISSION_DENIED")])
 def test_a_lease_is_lost_when_it_cannot_be_renewed(failure: Step) -> None:
-    granted = httpx.Response(201, json={"id": "5", "ttl_ms": 1000, "remaining_ms": 1000})
+    granted = httpx.Response(201, json={"lease_id": "5", "ttl_ms": 1000, "remaining_ms": 1000})
     losses = queue.Queue[str]()
     with Client(A, transport=Script(granted, failure)) as client:
         lease = client.grant_lease(1, on_lost=losses.put)
@@ -262,7 +262,7 @@ def test_a_lease_is_lost_when_it_cannot_be_renewed(failure: Step) -> None:
 
 
 def test_closing_the_client_reports_its_leases_lost() -> None:
-    granted = httpx.Response(201, json={"id": "5", "ttl_ms": 60000, "remaining_ms": 60000})
+    granted = httpx.Response(201, json={"lease_id": "5", "ttl_ms": 60000, "remaining_ms": 60000})
 
     async def main() -> str | None:
         async with AsyncClient(A, transport=Script(granted)) as client:
@@ -272,7 +272,7 @@ def test_closing_the_client_reports_its_leases_lost() -> None:
     assert asyncio.run(main()) == "the client was closed"
 
 
-LEASE = httpx.Response(201, json={"id": "5", "ttl_ms": 60000, "remaining_ms": 60000})
+LEASE = httpx.Response(201, json={"lease_id": "5", "ttl_ms": 60000, "remaining_ms": 60000})
 ACQUIRED = httpx.Response(200, json={"acquired": True, "fencing_token": "9"})
 
 
@@ -285,7 +285,7 @@ def test_a_granted_lease_is_not_reported_as_not_applied() -> None:
 
 @pytest.mark.parametrize(("grace_period", "limit"), [(None, 1.8), (1, 1.3)])
 def test_a_lock_is_lost_one_grace_period_early(grace_period: float | None, limit: float) -> None:
-    granted = httpx.Response(201, json={"id": "5", "ttl_ms": 2000, "remaining_ms": 2000})
+    granted = httpx.Response(201, json={"lease_id": "5", "ttl_ms": 2000, "remaining_ms": 2000})
     with Client(A, transport=Script(granted, ACQUIRED, FROZEN)) as client:
         lock = client.lock("job", ttl=2, grace_period=grace_period)
         start = time.monotonic()
@@ -398,7 +398,7 @@ def test_a_late_reply_to_a_renewal_counts() -> None:
             elif len(hosts) > 2:
                 repeated.set()
                 await asyncio.Event().wait()
-            return httpx.Response(200, json={"id": "5", "ttl_ms": 5000, "remaining_ms": 5000})
+            return httpx.Response(200, json={"lease_id": "5", "ttl_ms": 5000, "remaining_ms": 5000})
 
         async with AsyncClient([A, B], transport=httpx.MockTransport(answer), timeout=1) as client:
             lease = await client.grant_lease(5)

@@ -40,7 +40,7 @@ class Recorder(httpx.MockTransport):
     def answer(self, request: httpx.Request) -> httpx.Response:
         self.requests.append(request)
         numbers = dict.fromkeys(
-            ["revision", "observed_revision", "version", "count", "deleted", "id"], 1
+            ["revision", "observed_revision", "version", "count", "deleted", "lease_id"], 1
         )
         lists = dict.fromkeys(["documents", "hits", "items", "results"], ())
         rest = {"token": "t", "name": "c", "succeeded": True, "ttl_ms": 9000, "remaining_ms": 9000}
@@ -192,7 +192,7 @@ def test_converts_options(client: Any, sent: Recorder) -> None:
     assert sent.body["limit"] == 3
     version: Any = numpy.int64(3)
     client.transaction([Compare.version("k", version)])
-    assert sent.body["compare"][0]["version"] == 3
+    assert sent.body["compares"][0]["version"] == 3
 
 
 @pytest.mark.parametrize("id", [7, numpy.int64(7), UUID(ID)])

@@ -61,7 +61,7 @@ test("creates, edits and deletes a key, and reports conflicts", async (open) => 
 test("an edit keeps the TTL, the lease, binary data and line endings", async (open) => {
   const cluster = await consensusCluster();
   const { leader } = await cluster.roles();
-  const lease = (await cluster.api("POST", "/v1/leases", { ttl_ms: 600_000 })).id;
+  const lease = (await cluster.api("POST", "/v1/leases", { ttl_ms: 600_000 })).lease_id;
   const page = await open(cluster, leader, { route: "#/keys?prefix=keep/" });
 
   /** Stores a record, appends "!" to its value in the editor, and returns the stored result. */
@@ -83,7 +83,7 @@ test("an edit keeps the TTL, the lease, binary data and line endings", async (op
 
   const mixed = { value: "a\r\nb\nc\r\\x41 é", lease };
   const withLease = await append("keep/mixed", keyPath("keep/mixed"), mixed);
-  assert.deepEqual([withLease.value, withLease.lease], [`${mixed.value}!`, lease]);
+  assert.deepEqual([withLease.value, withLease.lease_id], [`${mixed.value}!`, lease]);
 
   const bytes = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
   const path = `/v1/key?key_base64=${Buffer.from("keep/\xff", "latin1").toString("base64url")}`;

@@ -65,7 +65,7 @@ def keys():
     assert len(call("batchGetKeys", body={"keys": ["a/b"]}).items) == 1
     compare = {"key": "a/b", "revision": put.revision}
     steps = [{"put": {"key": "a/d", "value": "3"}}, {"get": {"key": "a/c"}}]
-    assert call("runTransaction", body={"compare": [compare], "then": steps}).succeeded
+    assert call("runTransaction", body={"compares": [compare], "then": steps}).succeeded
     nested = {"transaction": {"then": [{"get_range": {"prefix": "a/"}}]}}
     outer = call("runTransaction", body={"then": [nested]})
     assert outer.results[0].transaction.results[0].get_range.count == 3
@@ -75,17 +75,17 @@ def keys():
 
 
 def leases_and_locks():
-    lease = call("grantLease", body={"ttl_ms": 60_000}).id
+    lease = call("grantLease", body={"ttl_ms": 60_000}).lease_id
     call("keepLeaseAlive", lease)
     call("getLease", lease)
     call("listLeases")
-    assert call("acquireLock", "job", body={"lease": lease}).acquired
-    assert call("getLock", "job").holder.lease == lease
-    assert call("listLocks").items[0].holder.lease == lease
-    assert call("releaseLock", "job", lease=lease).released
-    assert call("acquireLockByQuery", name="a//b", body={"lease": lease}).acquired
-    assert call("getLockByQuery", name="a//b").holder.lease == lease
-    assert call("releaseLockByQuery", name="a//b", lease=lease).released
+    assert call("acquireLock", "job", body={"lease_id": lease}).acquired
+    assert call("getLock", "job").holder.lease_id == lease
+    assert call("listLocks").items[0].holder.lease_id == lease
+    assert call("releaseLock", "job", lease_id=lease).released
+    assert call("acquireLockByQuery", name="a//b", body={"lease_id": lease}).acquired
+    assert call("getLockByQuery", name="a//b").holder.lease_id == lease
+    assert call("releaseLockByQuery", name="a//b", lease_id=lease).released
     call("revokeLease", lease)
 
 

@@ -26,7 +26,7 @@ class Calls:
     timeout: float
     consistency: str | None = None
     concern: str | None = None
-    after: str | None = None
+    token: str | None = None
     idempotency_key: str | None = None
 
     blocking: ClassVar[bool] = False
@@ -35,6 +35,9 @@ class Calls:
     def __post_init__(self) -> None:
         if not 0 < self.timeout <= _MAX_TIMEOUT:
             raise ValueError(f"timeout must be above 0 and at most {_MAX_TIMEOUT} seconds")
+        # This token is sent in the URL, which proxies log.
+        if self.token is not None and string("token", self.token).startswith("qt_"):
+            raise ValueError("token must be a consistency token; pass an access token to Client")
         if self.idempotency_key is not None:
             key = string("idempotency_key", self.idempotency_key)
             if not (key and key.isascii() and key.isprintable() and key == key.strip()):
@@ -42,7 +45,7 @@ class Calls:
 
     @property
     def read_options(self) -> Json:
-        return {"consistency": self.consistency, "token": self.after}
+        return {"consistency": self.consistency, "token": self.token}
 
     async def on_loop(self, start: Callable[[], Awaitable[T]]) -> T:
         """Runs work that needs the event loop."""

@@ -55,7 +55,7 @@ class KeyMethods:
         value: str | bytes,
         *,
         ttl: float | None = None,
-        lease: int | None = None,
+        lease_id: int | None = None,
         if_revision: int | None = None,
         if_version: int | None = None,
         if_absent: bool = False,
@@ -67,7 +67,7 @@ class KeyMethods:
             key: 1 to 4,096 bytes. A string is encoded as UTF-8.
             value: At most 1.5 MiB.
             ttl: The seconds after which the key is deleted.
-            lease: The ID of a lease with which the key is deleted.
+            lease_id: The ID of a lease with which the key is deleted.
             if_revision: Writes only if the key has this revision, which is 0 if it does not
                 exist. This is the recommended form of compare-and-set.
             if_version: Writes only if the key has this version.
@@ -80,7 +80,7 @@ class KeyMethods:
         body = {
             **encode("value", value),
             "ttl_ms": millis(ttl),
-            "lease": decimal(lease),
+            "lease_id": decimal(lease_id),
             "if_revision": decimal(if_revision),
             "if_version": if_version,
             "if_absent": if_absent or None,
@@ -186,7 +186,7 @@ class KeyMethods:
 
     async def transaction(
         self,
-        compare: Iterable[Compare] = (),
+        compares: Iterable[Compare] = (),
         then: Iterable[Op] = (),
         otherwise: Iterable[Op] = (),
     ) -> TransactionResult:
@@ -195,7 +195,7 @@ class KeyMethods:
         A failed comparison is not an error: check `succeeded` in the result. A transaction has at
         most 512 comparisons and operations, and at most 2 MiB.
         """
-        body = Op.transaction(compare, then, otherwise)._json["transaction"]
+        body = Op.transaction(compares, then, otherwise)._json["transaction"]
         return await self._calls.write(_transaction_result, "POST", "/v1/transactions", body=body)
 
 

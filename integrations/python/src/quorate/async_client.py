@@ -91,7 +91,7 @@ class AsyncClient(KeyMethods, DocumentMethods):
         *,
         timeout: float | None = None,
         consistency: str | None = None,
-        after: str | None = None,
+        token: str | None = None,
         concern: str | None = None,
         idempotency_key: str | UUID | None = None,
     ) -> Self:
@@ -100,8 +100,8 @@ class AsyncClient(KeyMethods, DocumentMethods):
         Args:
             timeout: The time limit of a call in seconds.
             consistency: The consistency level of reads.
-            after: The token of a write. Reads then see at least that write, without contacting
-                the leader.
+            token: The consistency token of a write. Reads then see at least that write, without
+                contacting the leader.
             concern: The write concern.
             idempotency_key: The key of one write, which can be repeated for an hour with the same
                 arguments and is applied at most once.
@@ -111,8 +111,8 @@ class AsyncClient(KeyMethods, DocumentMethods):
         options = without_none(
             {"timeout": timeout, "concern": concern, "idempotency_key": idempotency_key}
         )
-        if consistency is not None or after is not None:
-            options |= {"consistency": consistency, "after": after}
+        if consistency is not None or token is not None:
+            options |= {"consistency": consistency, "token": token}
         view = copy.copy(self)
         view._calls = replace(self._calls, **options)
         return view
@@ -186,16 +186,16 @@ class AsyncClient(KeyMethods, DocumentMethods):
         lease._on_lost = on_lost
         return lease
 
-    async def get_lease(self, id: int) -> LeaseInfo | None:
+    async def get_lease(self, lease_id: int) -> LeaseInfo | None:
         """Returns the state of a lease without renewing it, or None if it does not exist."""
         try:
-            return LeaseInfo._from_json(await self._calls.read(f"/v1/leases/{id:d}"))
+            return LeaseInfo._from_json(await self._calls.read(f"/v1/leases/{lease_id:d}"))
         except NotFoundError:
             return None
 
-    async def revoke_lease(self, id: int) -> None:
+    async def revoke_lease(self, lease_id: int) -> None:
         """Deletes a lease and its keys. Raises `NotFoundError` if it does not exist."""
-        await self._calls.write(dict, "DELETE", f"/v1/leases/{id:d}")
+        await self._calls.write(dict, "DELETE", f"/v1/leases/{lease_id:d}")
 
     def lock(
         self,

@@ -89,17 +89,17 @@ class AsyncLock:
         """A transaction condition that holds only while this acquisition holds the lock."""
         return Compare.create_revision(self._key, self.fencing_token)
 
-    async def acquire(self, timeout: float | None = None) -> bool:
-        """Waits for the lock, and returns whether it was acquired within `timeout` seconds.
+    async def acquire(self, wait: float | None = None) -> bool:
+        """Waits for the lock, and returns whether it was acquired within `wait` seconds.
 
-        Without a timeout, it also waits through outages. With 0, it never joins the queue. If the
+        Without a limit, it also waits through outages. With 0, it never joins the queue. If the
         call fails or is canceled, the caller leaves the queue.
         """
         if self._busy:
             raise RuntimeError(f"lock {self._name} is not reentrant; release it first")
         self._busy = True
         try:
-            self._lease = await self._wait(math.inf if timeout is None else timeout)
+            self._lease = await self._wait(math.inf if wait is None else wait)
         finally:
             self._busy = self._lease is not None
         if self._lease is None:
@@ -127,7 +127,7 @@ class AsyncLock:
         try:
             if held:
                 # Revoking the lease would be enough, but the next waiter would get the lock later.
-                query = {"name": self._name, "lease": lease.id}
+                query = {"name": self._name, "lease_id": lease.id}
                 await self._calls.send(
                     Request(Kind.WRITE, "DELETE", "/v1/lock", self._calls.timeout, query)
                 )
@@ -210,7 +210,8 @@ class AsyncLock:
 
     async def _request(self, lease: AsyncLease, wait: float) -> int:
         """Asks for the lock, and returns the fencing token, or 0 if another lease holds it."""
-        body = {"lease": decimal(lease.id), **encode("value", self._value), "wait_ms": millis(wait)}
+        body = {"lease_id": decimal(lease.id), "wait_ms": millis(wait)}
+        body |= encode("value", self._value)
         query = {"name": self._name}
         reply = await self._calls.send(
             Request(Kind.WRITE, "PUT", "/v1/lock", self._calls.timeout, query, body, wait=wait)
@@ -249,9 +250,9 @@ class AsyncElection(AsyncLock):
     `async with` campaigns and resigns.
     """
 
-    async def campaign(self, timeout: float | None = None) -> bool:
+    async def campaign(self, wait: float | None = None) -> bool:
         """Waits to become the leader, as `acquire` does."""
-        return await self.acquire(timeout)
+        return await self.acquire(wait)
 
     async def resign(self) -> None:
         """Gives up the leadership, as `release` does."""
@@ -269,7 +270,7 @@ class AsyncElection(AsyncLock):
         """
         lease = self._lease
         if lease is not None and self.held:
-            put = Op.put(self._key, value, lease=lease.id)
+            put = Op.put(self._key, value, lease_id=lease.id)
             with contextlib.suppress(NotFoundError):
                 if (await self._keys.transaction([self.guard], [put])).succeeded:
                     return
@@ -284,7 +285,7 @@ class AsyncElection(AsyncLock):
 
 
 def _holder(kv: KeyValue | None) -> Holder | None:
-    return None if kv is None or kv.lease is None else Holder(kv.value, kv.create_revision)
+    return None if kv is None or kv.lease_id is None else Holder(kv.value, kv.create_revision)
 
 
 async def _abandon(lease: AsyncLease | None) -> bool:

@@ -19,7 +19,7 @@ class KeyValue:
         revision: The revision of the last write. Revisions increase and are never reused.
         create_revision: The revision of the write that created the key.
         version: The number of writes since the key was created.
-        lease: The ID of the key's lease, if it has one.
+        lease_id: The ID of the key's lease, if it has one.
         ttl: The remaining time to live in seconds, if the key has one.
     """
 
@@ -28,7 +28,7 @@ class KeyValue:
     revision: int
     create_revision: int
     version: int
-    lease: int | None = None
+    lease_id: int | None = None
     ttl: float | None = None
 
     @property
@@ -44,7 +44,7 @@ class KeyValue:
             int(fields["revision"]),
             int(fields.get("create_revision", 0)),
             fields.get("version", 0),
-            optional_int(fields.get("lease")),
+            optional_int(fields.get("lease_id")),
             fields["ttl_ms"] / 1000 if "ttl_ms" in fields else None,
         )
 
@@ -61,7 +61,7 @@ class WriteResult:
         revision: The revision of the write, or 0 if it changed nothing.
         observed_revision: The revision of the state right after the write, even if it changed
             nothing. A watch that starts at the next revision receives exactly the later changes.
-        token: A consistency token. A read with `with_options(after=token)` sees this write.
+        token: A consistency token. A read with `with_options(token=token)` sees this write.
     """
 
     revision: int
@@ -133,7 +133,7 @@ class LeaseInfo:
 
     @classmethod
     def _from_json(cls, fields: Json) -> Self:
-        return cls(int(fields["id"]), fields["ttl_ms"] / 1000, fields["remaining_ms"] / 1000)
+        return cls(int(fields["lease_id"]), fields["ttl_ms"] / 1000, fields["remaining_ms"] / 1000)
 
 
 @dataclass(frozen=True)

@@ -20,7 +20,7 @@ class Compare:
 
     @classmethod
     def _of(cls, key: str | bytes, relation: Relation, operand: Json) -> Self:
-        return cls(options({**encode("key", key), "is": relation, **operand}))
+        return cls(options({**encode("key", key), "relation": relation, **operand}))
 
     @classmethod
     def revision(cls, key: str | bytes, revision: int, relation: Relation = "=") -> Self:
@@ -82,12 +82,16 @@ class Op:
         value: str | bytes,
         *,
         ttl: float | None = None,
-        lease: int | None = None,
+        lease_id: int | None = None,
         return_previous: bool = False,
     ) -> Self:
         """Stores a value under a key."""
         rest = options(
-            {"ttl_ms": millis(ttl), "lease": decimal(lease), "previous": return_previous}
+            {
+                "ttl_ms": millis(ttl),
+                "lease_id": decimal(lease_id),
+                "return_previous": return_previous,
+            }
         )
         return cls({"put": encode("key", key) | encode("value", value) | without_none(rest)})
 
@@ -125,22 +129,22 @@ class Op:
     @classmethod
     def transaction(
         cls,
-        compare: Iterable[Compare] = (),
+        compares: Iterable[Compare] = (),
         then: Iterable["Op"] = (),
         otherwise: Iterable["Op"] = (),
     ) -> Self:
         """Runs a nested transaction, whose comparisons see the state before the outermost one."""
         body = {
-            "compare": [each._json for each in compare],
+            "compares": [each._json for each in compares],
             "then": [each._json for each in then],
-            "else": [each._json for each in otherwise],
+            "otherwise": [each._json for each in otherwise],
         }
         return cls({"transaction": body})
 
     @classmethod
     def delete(cls, key: str | bytes, *, return_previous: bool = False) -> Self:
         """Deletes a key."""
-        return cls({"delete": options({**encode("key", key), "previous": return_previous})})
+        return cls({"delete": options({**encode("key", key), "return_previous": return_previous})})
 
     @classmethod
     def delete_prefix(cls, prefix: str | bytes) -> Self:

@@ -243,7 +243,7 @@ class LargestRequestsIT {
                       read.getSearchDocumentsBuilder()
                           .setCollection("c")
                           .setText("abc")
-                          .setK(1000)));
+                          .setLimit(1000)));
           var escaped = Fields.newBuilder();
           escaped
               .addFieldsBuilder()

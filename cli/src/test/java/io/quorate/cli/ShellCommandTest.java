@@ -59,7 +59,8 @@ class ShellCommandTest {
     var commands = Main.commandLine(Terminal.ofProcess()).getCommandSpec();
     assertTrue(LineEditor.completions(commands, List.of("st"), 0).contains("status"));
     assertTrue(LineEditor.completions(commands, List.of("kv", ""), 1).contains("put"));
-    assertTrue(LineEditor.completions(commands, List.of("kv", "put", "--"), 2).contains("--lease"));
+    assertTrue(
+        LineEditor.completions(commands, List.of("kv", "put", "--"), 2).contains("--lease-id"));
   }
 
   @Test

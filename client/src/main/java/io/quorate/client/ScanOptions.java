@@ -56,7 +56,7 @@ public final class ScanOptions extends WrappedValue {
         ScanRequest.newBuilder()
             .setStart(ProtoEncoder.bytes(start))
             .setEnd(ProtoEncoder.bytes(end))
-            .setPin(true));
+            .setSnapshot(true));
   }
 
   /**

@@ -30,13 +30,13 @@ public final class SearchOptions extends WrappedValue {
    * @throws IllegalArgumentException if the limit is out of range
    */
   public static SearchOptions nearest(int limit) {
-    var message = SearchDocuments.newBuilder().setK(Ranges.limit(limit)).setTextWeight(1);
+    var message = SearchDocuments.newBuilder().setLimit(Ranges.limit(limit)).setTextWeight(1);
     return new SearchOptions(message).where(Filter.all());
   }
 
   /** Returns the maximum number of hits. */
   public int limit() {
-    return message().getK();
+    return message().getLimit();
   }
 
   /** Returns the size of the candidate list; 0 for the collection's default. */
@@ -85,7 +85,7 @@ public final class SearchOptions extends WrappedValue {
    * documents with more and rarer terms rank higher.
    */
   public SearchOptions withAllTerms() {
-    return new SearchOptions(message().toBuilder().setMatchAllTerms(true));
+    return new SearchOptions(message().toBuilder().setAllTerms(true));
   }
 
   /**

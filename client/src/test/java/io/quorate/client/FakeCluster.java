@@ -471,7 +471,7 @@ final class FakeCluster implements AutoCloseable {
         reply.setMultiGet(results);
       }
       case SCAN -> reply.setScan(page(request.getScan()));
-      case LEASE_LIST -> reply.setLeases(leases(request.getLeaseList().getFrom()));
+      case LEASE_LIST -> reply.setLeases(leases(request.getLeaseList().getPage()));
       default -> reply.setGet(get(request.getGet().getKey()));
     }
     return reply.build();
@@ -482,7 +482,7 @@ final class FakeCluster implements AutoCloseable {
     var result = LeaseListResult.newBuilder();
     for (var id : leases.stream().filter(id -> id >= from).sorted().toList()) {
       if (result.getLeasesCount() == 2) {
-        return result.setNext(id).build();
+        return result.setNextPage(id).build();
       }
       result.addLeases(LeaseInfo.newBuilder().setLeaseId(id).setFound(true));
     }

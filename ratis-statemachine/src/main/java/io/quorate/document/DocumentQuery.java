@@ -85,13 +85,13 @@ public final class DocumentQuery {
     long[] bytes = {0};
     state.scan(
         ColumnFamily.DOCUMENT,
-        Keyspace.collection(request.getFrom()),
+        Keyspace.collection(request.getPage()),
         Keyspace.COLLECTIONS.prefixEnd(),
         (key, value) -> {
           state.retain(4L * value.size());
           StoredCollection collection = StoredCollection.decode(value.bytes());
           if (list.getCollectionsCount() == Limits.DOCUMENTS || bytes[0] > COLLECTION_PAGE_BYTES) {
-            list.setNext(collection.options().getName());
+            list.setNextPage(collection.options().getName());
             return false;
           }
           bytes[0] += value.size();

@@ -42,18 +42,18 @@ public final class DocumentSearch {
   private final QueryContext context;
 
   private DocumentSearch(StateReader state, SearchDocuments request, Runnable pause) {
-    if (request.getK() < 1 || request.getK() > Limits.DOCUMENTS) {
+    if (request.getLimit() < 1 || request.getLimit() > Limits.DOCUMENTS) {
       throw new InvalidCommandException(
           "k must be 1 to %s; found %s"
-              .formatted(Limits.DOCUMENTS, Integer.toUnsignedString(request.getK())));
+              .formatted(Limits.DOCUMENTS, Integer.toUnsignedString(request.getLimit())));
     }
-    if (Integer.toUnsignedLong(request.getOffset()) + request.getK() > Limits.DOCUMENTS) {
+    if (Integer.toUnsignedLong(request.getOffset()) + request.getLimit() > Limits.DOCUMENTS) {
       throw new InvalidCommandException(
           "offset must be 0 to %s, because a search ranks at most %s hits and this one requests %s; found %s"
               .formatted(
-                  Limits.DOCUMENTS - request.getK(),
+                  Limits.DOCUMENTS - request.getLimit(),
                   Limits.DOCUMENTS,
-                  request.getK(),
+                  request.getLimit(),
                   request.getOffset()));
     }
     if (!Double.isFinite(request.getMinScore())) {
@@ -84,7 +84,7 @@ public final class DocumentSearch {
   public static SearchResult search(
       StateReader state, SearchDocuments request, SearchIndexSet indexes, Runnable pause) {
     var search = new DocumentSearch(state, request, pause);
-    int depth = request.getOffset() + request.getK();
+    int depth = request.getOffset() + request.getLimit();
     if (request.getText().isEmpty()) {
       var vectors = search.vectors(indexes, pause);
       return search.buildResult(
@@ -182,7 +182,7 @@ public final class DocumentSearch {
     List<SearchHit> found =
         ranking.stream()
             .skip(request.getOffset())
-            .limit(request.getK())
+            .limit(request.getLimit())
             .filter(hit -> !request.hasMinScore() || hit.score() >= request.getMinScore())
             .toList();
     var size = new ReplySizeLimit();

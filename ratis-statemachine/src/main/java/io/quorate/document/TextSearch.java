@@ -98,7 +98,7 @@ final class TextSearch implements AutoCloseable {
         request.getTextFieldsCount() == 0
             ? textFields
             : List.copyOf(new TreeSet<>(request.getTextFieldsList())),
-        request.getMatchAllTerms(),
+        request.getAllTerms(),
         hybrid);
   }
 

@@ -61,8 +61,8 @@ class CollectionLimitTest {
           var page = view.collections(request.build(), SearchIndex.NONE);
           assertTrue(page.getSerializedSize() < 2 << 20, page.getSerializedSize() + " bytes");
           listed += page.getCollectionsCount();
-          request.setFrom(page.getNext());
-        } while (!request.getFrom().isEmpty());
+          request.setPage(page.getNextPage());
+        } while (!request.getPage().isEmpty());
         assertEquals(600, listed);
       }
     }

@@ -495,7 +495,7 @@ class DocumentModelTest {
             .setCollection(documents.options.getName())
             .setFilter(random.nextInt(4) == 0 ? Fields.getDefaultInstance() : filter(2))
             .addAllVector(vector)
-            .setK(1 + random.nextInt(12))
+            .setLimit(1 + random.nextInt(12))
             .setVectors(true)
             .build();
     var filter = Filter.of(request.getFilter());
@@ -507,7 +507,7 @@ class DocumentModelTest {
           }
         });
     List<Hit> hits = view.search(request, SearchIndex.NONE, () -> {}).getHitsList();
-    assertEquals(Math.min(request.getK(), scores.size()), hits.size());
+    assertEquals(Math.min(request.getLimit(), scores.size()), hits.size());
     List<Double> best = scores.values().stream().sorted(Comparator.reverseOrder()).toList();
     for (int i = 0; i < hits.size(); i++) {
       Document document = hits.get(i).getDocument();

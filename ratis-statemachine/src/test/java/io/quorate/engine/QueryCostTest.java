@@ -104,7 +104,7 @@ class QueryCostTest {
     assertEquals(matches, count.getCount());
     assertCheap(count.getExplanation(), matches);
     var search =
-        SearchDocuments.newBuilder().setCollection("c").addVector(0).setK(10).setExplain(true);
+        SearchDocuments.newBuilder().setCollection("c").addVector(0).setLimit(10).setExplain(true);
     var explanation =
         view.search(search.setFilter(fields(filter)).build(), SearchIndex.NONE, () -> {})
             .getExplanation();

@@ -39,7 +39,7 @@ class SearchExplanationTest extends EngineFixture {
 
   private final FakeIndex index = new FakeIndex();
   private final SearchDocuments.Builder request =
-      SearchDocuments.newBuilder().setCollection("c").addVector(0).setK(10).setExplain(true);
+      SearchDocuments.newBuilder().setCollection("c").addVector(0).setLimit(10).setExplain(true);
 
   /** Creates a collection whose documents have their number in "n", and in the indexed "id". */
   private void create(int documents) {

@@ -48,7 +48,7 @@ class UnindexedTextTest extends EngineFixture {
   }
 
   private void search() {
-    var request = SearchDocuments.newBuilder().setCollection("c").setText("y").setK(1).build();
+    var request = SearchDocuments.newBuilder().setCollection("c").setText("y").setLimit(1).build();
     try (StateView view = driver.engine.view()) {
       assertEquals(0, view.search(request, new EmptyIndex(), () -> {}).getHitsCount());
     }

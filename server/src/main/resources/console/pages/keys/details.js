@@ -117,7 +117,7 @@ export function KeyDetails({ name, generation, onRefresh, onSaved, onDeleted, on
 }
 
 function describeExpiry(record) {
-  if (record.lease) return `With lease ${record.lease}`;
+  if (record.lease_id) return `With lease ${record.lease_id}`;
   if (record.ttl_ms === undefined) return "Never";
   return html`<${Countdown} key=${record.revision} lead="In" ttlMs=${record.ttl_ms} />`;
 }

@@ -10,7 +10,7 @@ import { readKey, useKeyWrite, WriteError } from "./writes.js";
 
 const ESCAPE_HINT = "\\xNN stands for the byte with the hexadecimal value NN.";
 
-const expires = (record) => record?.lease !== undefined || record?.ttl_ms !== undefined;
+const expires = (record) => record?.lease_id !== undefined || record?.ttl_ms !== undefined;
 
 /**
  * A dialog that edits `record`, or creates a key if there is none. The write succeeds only if the
@@ -42,7 +42,7 @@ export function KeyEditor({ name: initialName, record, onSaved, onClose }) {
   async function expiryFields() {
     if (expiry === "ttl") return { ttl_ms: Math.round(Number(seconds) * 1000) };
     if (expiry === "never" || !expires(base)) return {};
-    if (base.lease) return { lease: base.lease };
+    if (base.lease_id) return { lease_id: base.lease_id };
     // A put restarts the TTL, so it needs the time that remains now, not when the editor opened.
     return { ttl_ms: Math.max(1, (await readKey(name))?.ttl_ms ?? base.ttl_ms) };
   }
@@ -173,7 +173,7 @@ function conflictTitle(record, current) {
 
 function expiryOptions(base, selected) {
   let keep = "Never expires";
-  if (base?.lease) keep = `Keep lease ${base.lease}`;
+  if (base?.lease_id) keep = `Keep lease ${base.lease_id}`;
   else if (expires(base)) keep = `Keep the remaining TTL (about ${formatDuration(base.ttl_ms)})`;
   return [
     { value: "keep", label: keep },

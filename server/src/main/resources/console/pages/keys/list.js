@@ -81,7 +81,7 @@ function summarize({ items, header }, pager) {
 }
 
 function expiry(record) {
-  if (record.lease) return html`<${Badge}>Lease<//>`;
+  if (record.lease_id) return html`<${Badge}>Lease<//>`;
   if (record.ttl_ms === undefined) return html`<span class="muted">${UNKNOWN}</span>`;
   return html`<${Countdown} key=${record.revision} lead="in" ttlMs=${record.ttl_ms} />`;
 }

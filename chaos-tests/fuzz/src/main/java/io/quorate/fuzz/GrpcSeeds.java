@@ -65,7 +65,7 @@ final class GrpcSeeds {
       delete_documents {collection: 'NAME' ids: 'b' FILTER}
       """;
 
-  private static final String SCAN = "start: 'NAME/' end: 'NAME0' limit: 1 pin: true";
+  private static final String SCAN = "start: 'NAME/' end: 'NAME0' limit: 1 snapshot: true";
 
   private static final String RANGE =
       "start: 'NAME/' end: 'NAME0' limit: 2 order: VALUE descending: true count: true min_revision:"
@@ -83,7 +83,7 @@ final class GrpcSeeds {
       transaction {compares {key: 'app/' end: 'app0' exists: true} \
         then {transaction {then {get_range {RANGE at_revision: 9}} then {get {key: 'NAME/a'}}}}}
       history {}
-      scan {collection: 'NAME' limit: 1 pin: true}
+      scan {collection: 'NAME' limit: 1 snapshot: true}
       lease_get {lease_id: 7}
       lease_get {lease_id: 7 keys: true}
       lease_list {limit: 5}
@@ -92,9 +92,9 @@ final class GrpcSeeds {
       list_collections {}
       get_documents {collection: 'NAME' ids: 'a' vectors: true}
       query_documents {collection: 'NAME' order_by: 'n' limit: 1 FILTER}
-      search_documents {collection: 'NAME' vector: [1, 0] k: 2 candidates: 5 explain: true FILTER}
-      search_documents {collection: 'NAME' text: 'word' text_fields: 't' k: 2 offset: 1 min_score: 0.1}
-      search_documents {collection: 'app3' embed_text: 'word' k: 2}
+      search_documents {collection: 'NAME' vector: [1, 0] limit: 2 candidates: 5 explain: true FILTER}
+      search_documents {collection: 'NAME' text: 'word' text_fields: 't' limit: 2 offset: 1 min_score: 0.1}
+      search_documents {collection: 'app3' query: 'word' limit: 2}
       count_documents {collection: 'NAME' FILTER}
       get {key: 'NAME/a'} options {consistency: AT_LEAST token {term: 1 index: 1}} TRACE
       list_changes {after_term: 1 after_index: 1}

@@ -63,9 +63,9 @@ public final class HttpFuzzer {
       GET /v1/watch?collection=NAME&snapshot=true
       GET /v1/keys?prefix=NAME&limit=1&snapshot=true
       PUT /v1/keys/NAME/b {"value":"v","ttl_ms":5000,"return_previous":true}
-      PUT /v1/locks/NAME {"lease":"7","value":"v","wait_ms":10}
-      POST /v1/transactions {"compare":[{"key":"NAME/a","is":">","revision":"0"}],"then":[{"get":{"key":"NAME/a"}},{"update_documents":{"collection":"NAME","ids":["a"],"set":{"o.p":1}}}]}
-      POST /v1/transactions {"compare":[{"prefix":"NAME/","exists":true}],"then":[{"transaction":{"then":[{"get_range":{"start":"NAME/","end":"NAME0","limit":1}}]}}]}
+      PUT /v1/locks/NAME {"lease_id":"7","value":"v","wait_ms":10}
+      POST /v1/transactions {"compares":[{"key":"NAME/a","relation":">","revision":"0"}],"then":[{"get":{"key":"NAME/a"}},{"update_documents":{"collection":"NAME","ids":["a"],"set":{"o.p":1}}}]}
+      POST /v1/transactions {"compares":[{"prefix":"NAME/","exists":true}],"then":[{"transaction":{"then":[{"get_range":{"start":"NAME/","end":"NAME0","limit":1}}]}}]}
       GET /v1/keys?prefix=NAME&limit=1&at_revision=9
       GET /v1/watch?prefix=NAME&start_revision=9&previous=true
       POST /v1/collections/NAME/search {"vector":[1,0],"text":"word","filter":{"n":1},"candidates":5,"offset":1,"min_score":0.01,"explain":true}

@@ -106,7 +106,7 @@ public final class SingleNodeClient implements AutoCloseable {
             .getScanBuilder()
             .setStart(ByteString.copyFrom(start.toByteArray()))
             .setEnd(ByteString.copyFrom(start.prefixEnd().toByteArray()))
-            .setPin(true);
+            .setSnapshot(true);
     var stub = stub(timeout);
     do {
       var page = stub.read(request.build()).getScan();

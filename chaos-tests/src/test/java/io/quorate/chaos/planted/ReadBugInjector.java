@@ -24,7 +24,7 @@ record ReadBugInjector(ReadApi delegate, UnaryOperator<ReadRequest> change) impl
 
   static ReadRequest unpinned(ReadRequest request) {
     return request.hasScan()
-        ? request.toBuilder().setScan(request.getScan().toBuilder().setPin(false)).build()
+        ? request.toBuilder().setScan(request.getScan().toBuilder().setSnapshot(false)).build()
         : request;
   }
 

@@ -289,7 +289,8 @@ class HttpDocumentsAndAdminIT {
 
     String grant = "POST /v1/leases {'ttl_ms':60000}";
     JsonNode lease = call(201, grant, "Idempotency-Key", "lease");
-    assertEquals(lease.get("id"), call(201, grant, "Idempotency-Key", "lease").get("id"));
+    assertEquals(
+        lease.required("lease_id"), call(201, grant, "Idempotency-Key", "lease").get("lease_id"));
 
     call(400, put.formatted("", "a"), "Idempotency-Key", "k".repeat(256));
     call(400, "POST /kv/set {'key':'once','value':'c'}", key);

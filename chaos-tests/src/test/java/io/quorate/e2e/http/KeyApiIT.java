@@ -94,16 +94,16 @@ class KeyApiIT {
   @Test
   void anyLockOrDocumentCanBeAddressedInTheQuery() throws Exception {
     String name = "https://a//b/../c?+ %é\uFFFD/";
-    String lease = primary.call("grantLease", "{'ttl_ms':60000}").get("id").asText();
+    String lease = primary.call("grantLease", "{'ttl_ms':60000}").get("lease_id").asText();
     String lock = "{'name':'" + name + "'";
-    String request = lock + ",'lease':'" + lease + "'}";
+    String request = lock + ",'lease_id':'" + lease + "'}";
     assertFields("{'acquired':true}", primary.call("acquireLockByQuery", request));
     for (String operation : List.of("getLock", "getLockByQuery")) {
       assertFields(
           "{'key':'" + name + "/.lock'}", primary.call(operation, lock + "}").get("holder"));
     }
     assertFields("{'released':true}", primary.call("releaseLockByQuery", request));
-    primary.call("revokeLease", "{'id':'" + lease + "'}");
+    primary.call("revokeLease", "{'lease_id':'" + lease + "'}");
 
     primary.call("createCollection", "{'collection':'pages'}");
     String document = "{'collection':'pages','id':'" + name + "'";
@@ -185,9 +185,9 @@ class KeyApiIT {
   void aTransactionRunsOneBranch() throws Exception {
     String transaction =
         """
-        {'compare':[{'key':'t/1','create_revision':'0'},{'key':'t/2','is':'<','version':1}],
+        {'compares':[{'key':'t/1','create_revision':'0'},{'key':'t/2','relation':'<','version':1}],
          'then':[{'put':{'key':'t/1','value':'a'}},{'put':{'key':'t/2','value':'b','ttl_ms':600000}}],
-         'else':[{'get':{'key':'t/1'}},{'get':{'key':'t/9'}},{'delete':{'key':'t/1','previous':true}},
+         'otherwise':[{'get':{'key':'t/1'}},{'get':{'key':'t/9'}},{'delete':{'key':'t/1','return_previous':true}},
                  {'delete_range':{'prefix':'t/'}}]}\
         """;
     JsonNode first = primary.call("runTransaction", transaction);
@@ -207,9 +207,9 @@ class KeyApiIT {
         primary.call(
             "runTransaction",
             """
-            {'compare':[{'prefix':'nest/','exists':false}],
+            {'compares':[{'prefix':'nest/','exists':false}],
              'then':[{'put':{'key':'nest/1','value':'a'}},{'put':{'key':'nest/2','value':'b'}},
-               {'transaction':{'compare':[{'start':'nest/','end':'nest0','exists':true}],'else':[
+               {'transaction':{'compares':[{'start':'nest/','end':'nest0','exists':true}],'otherwise':[
                  {'get_range':{'prefix':'nest/','descending':true,'limit':1}},
                  {'get_range':{'prefix':'nest/','count_only':true}},
                  {'get_range':{'start':'nest/','end':'nest/2','keys_only':true}}]}}]}
@@ -244,7 +244,7 @@ class KeyApiIT {
           primary.call(
               "runTransaction",
               """
-              {'compare':[{'collection':'c','key':'d','exists':false}],'then':[
+              {'compares':[{'collection':'c','key':'d','exists':false}],'then':[
                 {'put_documents':{'collection':'c','documents':[{'id':'d','metadata':{'n':1},'vector':[1,0]}]}},
                 {'update_documents':{'collection':'c','ids':['d'],'set':{'n':2}}},
                 {'delete_documents':{'collection':'c','ids':['d']}}]}\
@@ -269,11 +269,11 @@ class KeyApiIT {
 
   @Test
   void revokingALeaseDeletesItsKeys() throws Exception {
-    String id = "{'id':'9223372036854775807'";
+    String id = "{'lease_id':'9223372036854775807'";
     assertFields(id + ",'ttl_ms':600000}", primary.call("grantLease", id + ",'ttl_ms':600000}"));
     primary.fail(409, "grantLease", id + ",'ttl_ms':600000}");
-    primary.call("putKey", "{'key':'leased','value':'v','lease':'9223372036854775807'}");
-    assertFields("{'lease':'9223372036854775807'}", primary.call("getKey", "{'key':'leased'}"));
+    primary.call("putKey", "{'key':'leased','value':'v','lease_id':'9223372036854775807'}");
+    assertFields("{'lease_id':'9223372036854775807'}", primary.call("getKey", "{'key':'leased'}"));
     assertFields(id + ",'remaining_ms':600000}", primary.call("keepLeaseAlive", id + "}"));
     assertFields(id + ",'keys':1}", primary.call("getLease", id + "}"));
     assertFields(
@@ -327,10 +327,10 @@ class KeyApiIT {
 
   /** Acquires a lock, and returns a connection on which another lease is waiting for it. */
   private Socket waitForHeldLock(String name, int waitMs) throws Exception {
-    String holder = text(primary.call("grantLease", "{'ttl_ms':600000}"), "id");
-    String waiter = text(primary.call("grantLease", "{'ttl_ms':600000}"), "id");
-    primary.call("acquireLock", "{'name':'%s','lease':'%s'}".formatted(name, holder));
-    String body = "{\"lease\":\"%s\",\"wait_ms\":%d}".formatted(waiter, waitMs);
+    String holder = text(primary.call("grantLease", "{'ttl_ms':600000}"), "lease_id");
+    String waiter = text(primary.call("grantLease", "{'ttl_ms':600000}"), "lease_id");
+    primary.call("acquireLock", "{'name':'%s','lease_id':'%s'}".formatted(name, holder));
+    String body = "{\"lease_id\":\"%s\",\"wait_ms\":%d}".formatted(waiter, waitMs);
     String head =
         "PUT /v1/locks/%s HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n"
             .formatted(name, body.length());
@@ -345,7 +345,7 @@ class KeyApiIT {
   /** Grants a lease, and returns the unterminated JSON of a lock request with it. */
   private String lockRequest() throws Exception {
     JsonNode lease = primary.call("grantLease", "{'ttl_ms':600000}");
-    return "{'name':'jobs/1','lease':'" + text(lease, "id") + "'";
+    return "{'name':'jobs/1','lease_id':'" + text(lease, "lease_id") + "'";
   }
 
   @Test
@@ -496,12 +496,13 @@ class KeyApiIT {
         "GET /v1/keys?page=AAAA                               | page",
         "GET /v1/watch?key=a&prefix=a                         | exactly one of",
         "GET /v1/watch?key=a&cursor=x                         | cursor",
-        "PUT /v1/locks/x {'lease':'1','wait_ms':60001}        | must be at most 60000",
-        "DELETE /v1/locks/x                                   | lease\\\" is missing",
+        "PUT /v1/locks/x {'lease_id':'1','wait_ms':60001}        | must be at most 60000",
+        "DELETE /v1/locks/x                                   | lease_id\\\" is missing",
         "POST /v1/leases {}                                   | ttl_ms\\\" is missing",
-        "POST /v1/transactions {'compare':[{'key':'a'}]}      | exactly one of revision",
+        "POST /v1/transactions {'compares':[{'key':'a'}]}      | exactly one of revision",
         "POST /v1/transactions {'then':[{}]}                  | exactly one of put",
-        "POST /v1/transactions {'else':[null]}                | else\\\" must not contain null",
+        "POST /v1/transactions {'otherwise':[null]}                | otherwise\\\" must not contain"
+            + " null",
       })
   void invalidRequestsAreRejected(String request, String message) throws Exception {
     HttpResponse<String> response = send(primaryUrl, request);

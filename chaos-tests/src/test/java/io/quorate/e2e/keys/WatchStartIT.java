@@ -188,7 +188,8 @@ class WatchStartIT {
   void aWatchStartsRightAfterTheGrantOfALock() throws Exception {
     long lease = client.leases().grant(Duration.ofMinutes(5)).id();
     for (int i = 0; i < 10; i++) {
-      JsonNode reply = call("PUT", "/v1/locks/lock" + i, "{'lease':'" + lease + "'}", "lock" + i);
+      JsonNode reply =
+          call("PUT", "/v1/locks/lock" + i, "{'lease_id':'" + lease + "'}", "lock" + i);
       assertEquals(
           reply.get("fencing_token").asLong() + 1,
           firstRevision("after=" + reply.get("token").asText()));
@@ -213,7 +214,7 @@ class WatchStartIT {
 
   @Test
   void aRetriedWriteThatChangedNothingKeepsItsPosition() throws Exception {
-    String body = "{'compare':[{'key':'k','exists':false}],'else':[{'get':{'key':'k'}}]}";
+    String body = "{'compares':[{'key':'k','exists':false}],'otherwise':[{'get':{'key':'k'}}]}";
     JsonNode reply = call("POST", "/v1/transactions", body, "unchanged");
     assertEquals("0", reply.get("revision").asText());
     JsonNode observed = reply.path("observed_revision");

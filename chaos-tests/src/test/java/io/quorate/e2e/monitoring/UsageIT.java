@@ -105,8 +105,8 @@ class UsageIT {
     try (var lock = client.locks().acquire("jobs/a");
         var _ = client.locks().acquire("other")) {
       for (int lease : List.of(9, 8)) {
-        run("lease grant 1h --id " + lease).expect(0);
-        run("kv put jobs/a/.waiters/%d host --lease %d".formatted(lease, lease)).expect(0);
+        run("lease grant 1h --lease-id " + lease).expect(0);
+        run("kv put jobs/a/.waiters/%d host --lease-id %d".formatted(lease, lease)).expect(0);
       }
       client.kv().put("jobs/without-lease/.lock", "");
       JsonNode locks = json("lock list jobs/").get("items");
@@ -114,7 +114,7 @@ class UsageIT {
       assertEquals(lock.fencingToken(), locks.at("/0/fencing_token").asLong());
       assertEquals(
           List.of(Long.toUnsignedString(lock.leaseId()), "9", "8"),
-          locks.findValuesAsText("lease"));
+          locks.findValuesAsText("lease_id"));
       String table = run("lock list").expect(0).out();
       assertTrue(table.matches("(?s).*jobs/a +waiter 2 +8 .*other +holder.*"), table);
       String page = http("/v1/locks?limit=1").get("next_page").asText();
@@ -131,8 +131,8 @@ class UsageIT {
 
   @Test
   void aLeaseShowsItsKeys() throws Exception {
-    run("lease grant 1h --id 7").expect(0);
-    run("kv put workers/1 up --lease 7").expect(0);
+    run("lease grant 1h --lease-id 7").expect(0);
+    run("kv put workers/1 up --lease-id 7").expect(0);
     assertTrue(run("lease show 7").expect(0).out().endsWith("\nworkers/1\n"));
     assertEquals(List.of("workers/1"), http("/v1/leases/7?keys=true").findValuesAsText("key"));
     assertTrue(run("lease show 6").err().contains("lease 6 does not exist"));

@@ -102,7 +102,7 @@ final class AccessCases {
     read("get { key: 'a/k' }", READ_KEYS);
     read("multi_get { keys: 'other/k' keys: 'a/k' }", READ_KEYS);
     read("scan { start: 'a/' end: 'a0' }", READ_KEYS);
-    read("scan { start: 'a/' end: 'a0' keys_only: true pin: true }", READ_KEYS);
+    read("scan { start: 'a/' end: 'a0' keys_only: true snapshot: true }", READ_KEYS);
     read("scan { start: 'other/' }", ADMIN_CLUSTER);
     read("scan { start: 'a/' end: 'a0' count_only: true }", READ_KEYS);
     read("scan { end: 'a0' descending: true limit: 1 }", ADMIN_CLUSTER);
@@ -152,7 +152,7 @@ final class AccessCases {
     read("query_documents { collection: 'docs' }", READ_DOCUMENTS);
     read("scan { collection: 'docs' }", READ_DOCUMENTS);
     read(
-        "search_documents { collection: 'docs' k: 1 vector: 1 vector: 0 exact: true }",
+        "search_documents { collection: 'docs' limit: 1 vector: 1 vector: 0 exact: true }",
         READ_DOCUMENTS);
   }
 
@@ -279,7 +279,7 @@ final class AccessCases {
     add(null, "GET /v1/keys?prefix=a/", OK, READ_KEYS);
     add(null, "DELETE /v1/keys?prefix=a/none", OK, WRITE_KEYS, READ_KEYS);
     add(null, "POST /v1/batch-get {'keys':['other/k','a/k']}", OK, READ_KEYS);
-    add(null, "POST /v1/transactions {'else':[{'delete':{'key':'a/k'}}]}", OK, WRITE_KEYS);
+    add(null, "POST /v1/transactions {'otherwise':[{'delete':{'key':'a/k'}}]}", OK, WRITE_KEYS);
     add(null, "POST /v1/leases {'ttl_ms':600000}", OK, WRITE_KEYS);
     add(null, "GET /v1/usage?prefix=a/", OK, READ_KEYS);
     add(null, "POST /v1/usage {'prefix':'a/'}", OK, READ_KEYS);
@@ -291,12 +291,12 @@ final class AccessCases {
     add(null, "DELETE /v1/leases/$LEASE", OK, WRITE_KEYS);
     // A valid watch would never end, so the service rejects this one after authorizing it.
     add(null, "GET /v1/watch?prefix=a/&cursor=x", REJECTED, READ_KEYS);
-    add(null, "PUT /v1/locks/a/$NEW {'lease':'$LEASE'}", OK, WRITE_KEYS, READ_KEYS);
-    add(null, "PUT /v1/lock?name=a/$NEW {'lease':'$LEASE'}", OK, WRITE_KEYS, READ_KEYS);
+    add(null, "PUT /v1/locks/a/$NEW {'lease_id':'$LEASE'}", OK, WRITE_KEYS, READ_KEYS);
+    add(null, "PUT /v1/lock?name=a/$NEW {'lease_id':'$LEASE'}", OK, WRITE_KEYS, READ_KEYS);
     add(null, "GET /v1/lock?name=a/$NEW", REJECTED, READ_KEYS);
-    add(null, "DELETE /v1/lock?name=a/$NEW&lease=$LEASE", OK, WRITE_KEYS, READ_KEYS);
+    add(null, "DELETE /v1/lock?name=a/$NEW&lease_id=$LEASE", OK, WRITE_KEYS, READ_KEYS);
     add(null, "GET /v1/locks/a/$NEW", REJECTED, READ_KEYS);
-    add(null, "DELETE /v1/locks/a/$NEW?lease=$LEASE", OK, WRITE_KEYS, READ_KEYS);
+    add(null, "DELETE /v1/locks/a/$NEW?lease_id=$LEASE", OK, WRITE_KEYS, READ_KEYS);
   }
 
   private void httpDocuments() {

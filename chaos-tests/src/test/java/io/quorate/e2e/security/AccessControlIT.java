@@ -291,7 +291,7 @@ class AccessControlIT {
     assertEquals(
         "holder", read(holder, list).getLocks().getLocks(0).getHolder().getLease().getOwner());
     assertFalse(read(observer, list).getLocks().getLocks(0).getHolder().hasLease());
-    assertEquals("", read(observer, list).getLocks().getNext());
+    assertEquals("", read(observer, list).getLocks().getNextPage());
     // A permission on only one of a lock's keys must not reveal the others.
     assertEquals(0, read(observer, "list_locks { prefix: 'l/job/.l' }").getLocks().getLocksCount());
     write(holder, "lease_revoke { lease_id: " + lease + " }");
@@ -425,12 +425,12 @@ class AccessControlIT {
     storeCanaries();
     write(admin(), "put { key: 'a/0' }");
     ByteString stolen =
-        read(admin(), "scan { start: 'a/' limit: 1 pin: true }").getScan().getNextPage();
+        read(admin(), "scan { start: 'a/' limit: 1 snapshot: true }").getScan().getNextPage();
     write(admin(), "put { key: 'other/l' }");
     String range = "start: 'other/' end: 'other0'";
     TestClient client = leader().with(user(Set.of()));
     ByteString own =
-        read(client, "scan { " + range + " limit: 1 pin: true }").getScan().getNextPage();
+        read(client, "scan { " + range + " limit: 1 snapshot: true }").getScan().getNextPage();
     ByteString moved =
         own.substring(0, own.size() - "other/l".length()).concat(ByteString.copyFromUtf8("a/"));
     for (ByteString token : List.of(stolen, moved)) {

@@ -206,24 +206,24 @@ class TransportLimitsIT {
             "search",
             1000,
             read(
-                "search_documents { collection: 'c' vector: 1 k: # }",
+                "search_documents { collection: 'c' vector: 1 limit: # }",
                 "POST /v1/collections/c/search {'vector':[1],'limit':#}")),
         limit(
             "lock name",
             1024,
-            lock("name: '<n>' lease_id: LEASE", "PUT /v1/locks/<n> {'lease':'LEASE'}")),
+            lock("name: '<n>' lease_id: LEASE", "PUT /v1/locks/<n> {'lease_id':'LEASE'}")),
         limit(
             "lock value",
             4096,
             lock(
                 "name: 'v' lease_id: LEASE value: '<v>'",
-                "PUT /v1/locks/v {'lease':'LEASE','value':'<v>'}")),
+                "PUT /v1/locks/v {'lease_id':'LEASE','value':'<v>'}")),
         limit(
             "lock wait",
             60_000,
             lock(
                 "name: 'wLEASE' lease_id: LEASE wait_ms: #",
-                "PUT /v1/locks/wLEASE {'lease':'LEASE','wait_ms':#}")));
+                "PUT /v1/locks/wLEASE {'lease_id':'LEASE','wait_ms':#}")));
   }
 
   @ParameterizedTest(name = "{0}")
@@ -351,7 +351,7 @@ class TransportLimitsIT {
   }
 
   private static String acquire(String lock, String lease, int waitMs) {
-    return "PUT /v1/locks/%s {'lease':'%s','wait_ms':%d}".formatted(lock, lease, waitMs);
+    return "PUT /v1/locks/%s {'lease_id':'%s','wait_ms':%d}".formatted(lock, lease, waitMs);
   }
 
   private static String lease(TestClient client) {

@@ -85,7 +85,7 @@ public final class BenchCommand extends CommandGroup {
         "",
         "Examples:",
         "  quorate bench get --clients 64 --seconds 60",
-        "  quorate bench get --read-consistency eventual --read-from nearest --keep"
+        "  quorate bench get --consistency eventual --preference nearest --keep"
       })
   static final class BenchGetCommand extends BenchSubcommand {
     @Mixin private BenchReadOptions reads = new BenchReadOptions();

@@ -6,10 +6,10 @@ import io.quorate.client.ReadPreference;
 import java.util.Locale;
 import picocli.CommandLine.Option;
 
-/** The read options of a benchmark. The option names of {@code kv get} are accepted as aliases. */
+/** The read options of a benchmark. */
 final class BenchReadOptions {
   @Option(
-      names = {"--read-consistency", "--consistency"},
+      names = "--consistency",
       paramLabel = "LEVEL",
       description = {
         "Read consistency level, as for `kv get`: linearizable (default), lease, session,"
@@ -18,7 +18,7 @@ final class BenchReadOptions {
   private String consistency = Consistency.LINEARIZABLE.toString();
 
   @Option(
-      names = {"--read-from", "--preference"},
+      names = "--preference",
       paramLabel = "PREFERENCE",
       description =
           "Node to read from: leader, follower, nearest, or any read preference of `kv get`"

@@ -51,7 +51,7 @@ public final class CollectionCommand extends CommandGroup {
         "",
         "Examples:",
         "  quorate collection create articles --dimension 384 --index lang --index year",
-        "  quorate collection create pages --text title --text body --language english",
+        "  quorate collection create pages --text-field title --text-field body --language english",
         "  quorate collection create notes --dimension 384 \\",
         "      --embedder http://127.0.0.1:11434/v1/embeddings --model all-minilm",
         "  quorate collection create settings"
@@ -81,7 +81,7 @@ public final class CollectionCommand extends CommandGroup {
     private List<String> indexes = new ArrayList<>();
 
     @Option(
-        names = "--text",
+        names = "--text-field",
         paramLabel = "FIELD",
         description = "Metadata field to index for full-text search. May be repeated.")
     private List<String> texts = new ArrayList<>();

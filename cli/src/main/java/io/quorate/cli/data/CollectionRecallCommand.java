@@ -56,10 +56,10 @@ final class CollectionRecallCommand extends ClientCommand {
   private String name = "";
 
   @Option(
-      names = "-k",
-      paramLabel = "K",
+      names = "--limit",
+      paramLabel = "N",
       description = "Number of results per search, 1 to 999 (default: 10).")
-  private int k = 10;
+  private int limit = 10;
 
   @Option(
       names = "--filter",
@@ -116,7 +116,7 @@ final class CollectionRecallCommand extends ClientCommand {
 
   @Override
   protected int run(QuorateClient cluster) throws IOException {
-    checkRange("-k", k, 999);
+    checkRange("--limit", limit, 999);
     checkRange("--samples", samples, 10_000);
     candidates.forEach(count -> checkRange("--candidates", count, 10_000));
     if (file == null && (format != null || vectorColumn != null || !excluded.isEmpty())) {
@@ -125,7 +125,7 @@ final class CollectionRecallCommand extends ClientCommand {
     // A stored vector needs one more hit, because its own document does not count. The explanation
     // also keeps these searches out of the node's own recall metric.
     var options =
-        SearchOptions.nearest(file == null ? k + 1 : k)
+        SearchOptions.nearest(file == null ? limit + 1 : limit)
             .where(DocumentParser.filter(filter))
             .withIdsOnly()
             .withExplanation();
@@ -151,7 +151,8 @@ final class CollectionRecallCommand extends ClientCommand {
       }
       var counts = candidates.isEmpty() ? DEFAULT_CANDIDATES : candidates;
       var report =
-          new RecallMeasurement(collection::search, options, k, queries).run(counts, terminal());
+          new RecallMeasurement(collection::search, options, limit, queries)
+              .run(counts, terminal());
       print(info, queries.size(), report);
     }
     return ExitCode.OK;
@@ -221,7 +222,7 @@ final class CollectionRecallCommand extends ClientCommand {
                   .add("node", report.node())
                   .add("documents", info.documents())
                   .add("unindexed_documents", unindexed)
-                  .add("k", k)
+                  .add("limit", limit)
                   .add("queries", queries)
                   .add("approximate", report.rows().stream().map(row -> json(row)).toList())
                   .add("exact", json(report.exact()))
@@ -244,7 +245,7 @@ final class CollectionRecallCommand extends ClientCommand {
               PluralFormatter.of(unindexed, "document", "is", "are")
                   + " not indexed yet, so the results may change.");
     }
-    var table = new Table("CANDIDATES", "RECALL@" + k, "P50", "P95", "COMPARED", "METHOD");
+    var table = new Table("CANDIDATES", "RECALL@" + limit, "P50", "P95", "COMPARED", "METHOD");
     for (var row : report.rows()) {
       addRow(table, row.candidates() + (row.isDefault() ? " (default)" : ""), row);
     }

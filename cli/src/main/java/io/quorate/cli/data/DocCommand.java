@@ -59,6 +59,9 @@ import picocli.CommandLine.Parameters;
     })
 public final class DocCommand extends CommandGroup {
   private static final ByteEncodingOptions ENCODING = new ByteEncodingOptions();
+  private static final String EMBED =
+      "Computes the vector from TEXT, using --embedder, the collection's embedder, or else a"
+          + " built-in embedder that considers only spelling.";
   private static final String EXPLAIN =
       "Reports the plan, and the number of documents and index entries examined.";
 
@@ -80,14 +83,6 @@ public final class DocCommand extends CommandGroup {
     private @Nullable Path file;
 
     @Option(
-        names = "--embed",
-        paramLabel = "TEXT",
-        description =
-            "Computes the vector from TEXT, using --embedder, the collection's embedder, or else a"
-                + " built-in embedder that considers only spelling.")
-    private @Nullable String text;
-
-    @Option(
         names = "--embedder",
         paramLabel = "URL",
         description = "Embedding endpoint compatible with OpenAI's /v1/embeddings.")
@@ -102,21 +97,22 @@ public final class DocCommand extends CommandGroup {
     /** A text for the cluster to embed, and the metadata field that stores such texts. */
     record ServerText(String text, String field) {}
 
-    /** Returns the text of --embed if the collection's own embedder should compute the vector. */
-    Optional<ServerText> serverText(DocumentCollection collection) {
-      var query = text;
-      if (query == null || embedder != null || vector != null || file != null) {
+    /** Returns the text if the collection's own embedder should compute the vector. */
+    Optional<ServerText> serverText(DocumentCollection collection, @Nullable String text) {
+      if (text == null || embedder != null || vector != null || file != null) {
         return Optional.empty();
       }
       return collection
           .describe()
           .flatMap(found -> found.options().embedder())
-          .map(config -> new ServerText(query, config.field()));
+          .map(config -> new ServerText(text, config.field()));
     }
 
-    float @Nullable [] get(DocumentCollection collection) throws IOException {
+    float @Nullable [] get(DocumentCollection collection, @Nullable String text)
+        throws IOException {
       if (Stream.of(vector, file, text).filter(Objects::nonNull).count() > 1) {
-        throw CommandFailure.usage("--vector, --vector-file and --embed are mutually exclusive");
+        throw CommandFailure.usage(
+            "--vector, --vector-file and a text to embed are mutually exclusive");
       }
       if (file != null) return DocumentParser.vector(Files.readString(file));
       if (text != null) return embedder(collection).embed(text);
@@ -148,6 +144,9 @@ public final class DocCommand extends CommandGroup {
         description = "Metadata as a JSON object, such as '{\"lang\": \"en\"}'.")
     private String metadata = "{}";
 
+    @Option(names = "--text", paramLabel = "TEXT", description = EMBED)
+    private @Nullable String text;
+
     @Mixin private VectorOption vector = new VectorOption();
     @Mixin private WriteOptions write = new WriteOptions();
 
@@ -158,12 +157,12 @@ public final class DocCommand extends CommandGroup {
     protected int run(QuorateClient client) throws IOException {
       var target = write.applyTo(client.collection(collection));
       var document = Document.of(id, new float[0], DocumentParser.metadata(metadata));
-      var serverText = vector.serverText(target).orElse(null);
+      var serverText = vector.serverText(target, text).orElse(null);
       if (serverText != null) {
         document = document.with(serverText.field(), serverText.text());
         print(output(), id, write(target.withServerEmbedding(), document, true));
       } else {
-        var numbers = vector.get(target);
+        var numbers = vector.get(target, text);
         if (numbers != null) document = document.withVector(numbers);
         print(output(), id, write(target, document, numbers != null));
       }
@@ -239,8 +238,8 @@ public final class DocCommand extends CommandGroup {
       footer = {
         "",
         "Examples:",
-        "  quorate doc update articles a1 --metadata '{\"clicks\": 1}' --remove draft",
-        "  quorate doc update articles a1 --metadata '{\"author.name\": \"Ada\"}'"
+        "  quorate doc update articles a1 --set '{\"clicks\": 1}' --unset draft",
+        "  quorate doc update articles a1 --set '{\"author.name\": \"Ada\"}'"
       })
   static final class DocUpdateCommand extends ClientCommand {
     @Parameters(index = "0", paramLabel = "COLLECTION", description = "Collection name.")
@@ -250,13 +249,13 @@ public final class DocCommand extends CommandGroup {
     private String id = "";
 
     @Option(
-        names = "--metadata",
+        names = "--set",
         paramLabel = "JSON",
         description = "Fields to add or overwrite. A dotted name sets a nested field.")
     private String metadata = "{}";
 
     @Option(
-        names = "--remove",
+        names = "--unset",
         paramLabel = "FIELD",
         description = "A field or dotted path to remove. May be repeated.")
     private List<String> remove = new ArrayList<>();
@@ -266,7 +265,7 @@ public final class DocCommand extends CommandGroup {
     @Override
     protected int run(QuorateClient client) {
       var set = DocumentParser.metadata(metadata);
-      if (set.isEmpty() && remove.isEmpty()) throw usage("specify --metadata or --remove");
+      if (set.isEmpty() && remove.isEmpty()) throw usage("specify --set or --unset");
       print(
           output(),
           id,
@@ -434,7 +433,8 @@ public final class DocCommand extends CommandGroup {
       footer = {
         "",
         "Examples:",
-        "  quorate doc search articles --vector '[0.1, 0.9]' -k 5 --filter '{\"lang\": \"en\"}'",
+        "  quorate doc search articles --vector '[0.1, 0.9]' --limit 5 --filter '{\"lang\":"
+            + " \"en\"}'",
         "  quorate doc search pages --text 'leader \"step down\"'"
       })
   static final class DocSearchCommand extends ClientCommand {
@@ -448,15 +448,15 @@ public final class DocCommand extends CommandGroup {
     private String collection = "";
 
     @Option(
-        names = "-k",
-        paramLabel = "K",
+        names = "--limit",
+        paramLabel = "N",
         description = "Number of results, 1 to 1000 (default: 10).")
-    private int k = 10;
+    private int limit = 10;
 
     @Option(
         names = "--offset",
         paramLabel = "N",
-        description = "Number of best results to skip, at most 1000 minus K (default: 0).")
+        description = "Number of best results to skip, at most 1000 minus --limit (default: 0).")
     private int offset;
 
     @Option(
@@ -473,28 +473,18 @@ public final class DocCommand extends CommandGroup {
 
     @Option(
         names = "--text",
-        paramLabel = "QUERY",
+        paramLabel = "TERMS",
         description = "Terms and quoted \"phrases\" to search for in the collection's text fields.")
     private String text = "";
 
     @Option(
-        names = "--in",
+        names = "--text-field",
         paramLabel = "FIELD",
         description = "Restricts full-text search to this field. May be repeated.")
     private List<String> fields = new ArrayList<>();
 
-    /** The values of {@code --operator}. */
-    enum Operator {
-      AND,
-      OR
-    }
-
-    @Option(
-        names = "--operator",
-        paramLabel = "and|or",
-        description =
-            "Whether every search term must match (and), or at least one (or, the default).")
-    private @Nullable Operator operator;
+    @Option(names = "--all-terms", description = "Requires every search term, not just one.")
+    private boolean allTerms;
 
     @Option(
         names = "--text-weight",
@@ -523,27 +513,30 @@ public final class DocCommand extends CommandGroup {
     @Option(names = "--ids-only", description = "Returns only IDs and scores.")
     private boolean idsOnly;
 
+    @Option(names = "--query", paramLabel = "TEXT", description = EMBED)
+    private @Nullable String query;
+
     @Mixin private VectorOption vector = new VectorOption();
     @Mixin private ReadOptions read = new ReadOptions();
 
     @Override
     protected int run(QuorateClient client) throws IOException {
       var target = read.applyTo(client.collection(collection));
-      var serverText = vector.serverText(target).orElse(null);
-      var numbers = serverText == null ? vector.get(target) : null;
+      var serverText = vector.serverText(target, query).orElse(null);
+      var numbers = serverText == null ? vector.get(target, query) : null;
       if (serverText == null && numbers == null && text.isEmpty()) {
-        throw usage("specify --text, --vector, --vector-file or --embed");
+        throw usage("specify --text, --vector, --vector-file or --query");
       }
       if (!(textWeight > 0)) throw usage("--text-weight must be greater than 0");
       var options =
-          SearchOptions.nearest(k)
+          SearchOptions.nearest(limit)
               .where(filter == null ? Filter.all() : DocumentParser.filter(filter))
               .withTextFields(fields.toArray(String[]::new))
               .withTextWeight(textWeight)
               .withCandidates(candidates)
               .withOffset(offset);
       if (exact) options = options.withExactSearch();
-      if (operator == Operator.AND) options = options.withAllTerms();
+      if (allTerms) options = options.withAllTerms();
       if (idsOnly) options = options.withIdsOnly();
       if (explain) options = options.withExplanation();
       if (minScore != null) options = options.withMinScore(minScore);

@@ -68,7 +68,7 @@ final class KvDeleteCommand extends ClientCommand {
       description = "Deletes the key only if it has this version.")
   private @Nullable Long version;
 
-  @Option(names = "--previous", description = "Prints the deleted key and value.")
+  @Option(names = "--return-previous", description = "Prints the deleted key and value.")
   private boolean previous;
 
   @Mixin private ByteEncodingOptions encoding = new ByteEncodingOptions();
@@ -79,7 +79,7 @@ final class KvDeleteCommand extends ClientCommand {
     var ranges = Booleans.countTrue(prefix, end != null, unbounded, all);
     if (ranges > 1) throw usage("specify only one of --prefix, --end, --unbounded and --all");
     if (ranges > 0 && (revision != null || version != null || previous)) {
-      throw usage("--if-revision, --if-version and --previous apply only to a single key");
+      throw usage("--if-revision, --if-version and --return-previous apply only to a single key");
     }
     if (all == (key != null)) throw usage("specify either KEY or --all");
     var kv = write.applyTo(client.kv());

@@ -55,7 +55,7 @@ final class KvPutCommand extends ClientCommand {
   @ArgGroup private @Nullable Condition condition;
 
   @Option(
-      names = "--lease",
+      names = "--lease-id",
       paramLabel = "ID",
       description =
           "Attaches the key to a lease, so that it is deleted when the lease expires or is revoked."
@@ -71,7 +71,7 @@ final class KvPutCommand extends ClientCommand {
               + " the key's time to live.")
   private @Nullable Duration ttl;
 
-  @Option(names = "--previous", description = "Prints the previous value.")
+  @Option(names = "--return-previous", description = "Prints the previous value.")
   private boolean previous;
 
   @Mixin private ByteEncodingOptions encoding = new ByteEncodingOptions();

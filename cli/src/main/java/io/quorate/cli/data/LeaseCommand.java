@@ -56,7 +56,7 @@ public final class LeaseCommand extends CommandGroup {
     private Duration ttl = Duration.ZERO;
 
     @Option(
-        names = "--id",
+        names = "--lease-id",
         paramLabel = "ID",
         description = "Lease ID (default: chosen by the cluster).")
     private long id;
@@ -109,7 +109,9 @@ public final class LeaseCommand extends CommandGroup {
       if (output().json()) {
         output()
             .document(
-                Json.fields().add("id", Long.toUnsignedString(id)).add("keys_deleted", deleted));
+                Json.fields()
+                    .add("lease_id", Long.toUnsignedString(id))
+                    .add("keys_deleted", deleted));
       } else {
         var keys = PluralFormatter.of(deleted, "key");
         output().line("lease " + id + " revoked, " + keys + " deleted");
@@ -132,8 +134,8 @@ public final class LeaseCommand extends CommandGroup {
       do {
         var page = read.send(client, ReadRequest.newBuilder().setLeaseList(list)).getLeases();
         leases.addAll(page.getLeasesList());
-        list.setFrom(page.getNext());
-      } while (list.getFrom() != 0);
+        list.setPage(page.getNextPage());
+      } while (list.getPage() != 0);
       if (output().json()) {
         output().response(Map.of("items", leases.stream().map(LeaseRoutes.Lease::of).toList()));
       } else {

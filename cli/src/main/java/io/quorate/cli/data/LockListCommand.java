@@ -35,8 +35,8 @@ public final class LockListCommand extends ClientCommand {
     do {
       var page = read.send(client, ReadRequest.newBuilder().setListLocks(list)).getLocks();
       locks.addAll(page.getLocksList());
-      list.setFrom(page.getNext());
-    } while (!list.getFrom().isEmpty());
+      list.setPage(page.getNextPage());
+    } while (!list.getPage().isEmpty());
     if (output().json()) {
       output().response(Map.of("items", locks.stream().map(LockRoutes.LockState::of).toList()));
       return ExitCode.OK;

@@ -106,7 +106,7 @@ abstract class RollbackSubcommand extends ClientCommand {
         @Nullable String keyBase64,
         @Nullable Value lost,
         @Nullable Value current,
-        @Nullable String lease,
+        @Nullable String leaseId,
         boolean conflict,
         ReplayStatus status,
         String reason) {}

@@ -23,23 +23,23 @@ import picocli.CommandLine.Parameters;
     name = "txn",
     description = {
       "Runs a transaction, which has the same JSON as for POST /v1/transactions.",
-      "If all comparisons are true, applies the \"then\" operations; otherwise, applies the"
-          + " \"else\" operations. Exits with 0 in both cases; \"succeeded\" shows which branch"
-          + " ran.",
+      "If all comparisons are true, applies the \"then\" operations, and if not, the \"otherwise\""
+          + " operations. Exits with 0 in both cases; \"succeeded\" shows which branch ran.",
       "",
       "A comparison has a \"key\"; one of \"revision\", \"create_revision\","
           + " \"version\","
-          + " \"lease\", \"value\" or \"exists\"; and an operator \"is\": = (default), !=, < or >."
+          + " \"lease_id\", \"value\" or \"exists\"; and a \"relation\": = (default), !=, < or >."
           + " For a key that does not exist, the revisions, version and lease are 0.",
       "With a \"prefix\", or a \"start\" and an \"end\", instead of a \"key\", it must hold for"
           + " every key in that range. An empty range is like a key that does not exist.",
       "An operation is one of:",
-      "  {\"put\":{\"key\",\"value\",\"lease\",\"ttl_ms\",\"previous\"}}  {\"get\":{\"key\"}}",
-      "  {\"delete\":{\"key\",\"previous\"}}                 "
-          + " {\"delete_range\":{\"start\",\"end\",\"limit\"} or {\"prefix\",\"limit\"}}",
+      "  {\"put\":{\"key\",\"value\",\"lease_id\",\"ttl_ms\",\"return_previous\"}}",
+      "  {\"get\":{\"key\"}}",
+      "  {\"delete\":{\"key\",\"return_previous\"}}",
+      "  {\"delete_range\":{\"start\",\"end\",\"limit\"} or {\"prefix\",\"limit\"}}",
       "  {\"get_range\":{\"prefix\" or \"start\",\"end\";"
           + " \"limit\",\"descending\",\"keys_only\",\"count_only\"}}",
-      "  {\"transaction\":{\"compare\",\"then\",\"else\"}}",
+      "  {\"transaction\":{\"compares\",\"then\",\"otherwise\"}}",
       "  {\"put_documents\":{\"collection\",\"documents\"}} "
           + " {\"delete_documents\":{\"collection\",\"ids\"}}",
       "  {\"update_documents\":{\"collection\",\"ids\",\"set\",\"unset\"}}",
@@ -50,8 +50,8 @@ import picocli.CommandLine.Parameters;
       "",
       "Example:",
       "  echo"
-          + " '{\"compare\":[{\"key\":\"stock\",\"value\":\"3\"}],\"then\":[{\"put\":{\"key\":\"stock\",\"value\":\"2\"}}],",
-      "         \"else\":[{\"get\":{\"key\":\"stock\"}}]}' | quorate txn -"
+          + " '{\"compares\":[{\"key\":\"stock\",\"value\":\"3\"}],\"then\":[{\"put\":{\"key\":\"stock\",\"value\":\"2\"}}],",
+      "         \"otherwise\":[{\"get\":{\"key\":\"stock\"}}]}' | quorate txn -"
     })
 public final class TxnCommand extends ClientCommand {
   @Parameters(paramLabel = "FILE", description = "JSON file with the transaction, or - for stdin.")

@@ -222,8 +222,8 @@ public final class UsageCommand extends ClientCommand {
           omit("collection " + name, e);
         }
       }
-      list.setFrom(page.getNext());
-    } while (!list.getFrom().isEmpty());
+      list.setPage(page.getNextPage());
+    } while (!list.getPage().isEmpty());
   }
 
   /** Reads all pages, and returns the last one, which includes the others. */

@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
           + " DROP), the key and the value. With -o json, prints one object per line:"
           + " {\"type\",\"key\",\"value\",\"revision\",\"cursor\",…}.",
       "If its node fails, the watch continues on another one without a gap or a duplicate;"
-          + " --timeout limits only its start. When interrupted, prints the cursor for --from to"
+          + " --timeout limits only its start. When interrupted, prints the cursor for --cursor to"
           + " stderr."
     },
     footer = {
@@ -37,7 +37,7 @@ import picocli.CommandLine.Parameters;
       "  quorate watch config/ --snapshot -o json",
       "  quorate watch --key config/mode --limit 1",
       "  quorate watch config/ --start-revision 42",
-      "  quorate watch --collection articles --from CURSOR"
+      "  quorate watch --collection articles --cursor CURSOR"
     })
 public final class WatchCommand extends ClientCommand {
   /** How long the watch may receive nothing, not even progress, before the user is told. */
@@ -57,7 +57,7 @@ public final class WatchCommand extends ClientCommand {
   private @Nullable String collection;
 
   @Option(
-      names = "--from",
+      names = "--cursor",
       paramLabel = "CURSOR",
       description = "Resumes after this cursor of an earlier watch (default: starts now).")
   private @Nullable String from;
@@ -108,7 +108,7 @@ public final class WatchCommand extends ClientCommand {
     }
     var positions = Stream.of(from, startRevision, after).filter(Objects::nonNull).count();
     if (positions + (snapshot ? 1 : 0) > 1) {
-      throw usage("specify at most one of --from, --start-revision, --after and --snapshot");
+      throw usage("specify at most one of --cursor, --start-revision, --after and --snapshot");
     }
     if (startRevision != null && startRevision < 1) {
       throw usage("--start-revision must be at least 1");

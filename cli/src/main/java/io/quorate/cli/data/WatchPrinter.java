@@ -76,7 +76,7 @@ final class WatchPrinter {
         .println(
             output.json()
                 ? Json.text(Json.fields().add("cursor", cursor))
-                : "To resume, use --from " + cursor);
+                : "To resume, use --cursor " + cursor);
   }
 
   private static boolean isMarker(WatchEvent event) {

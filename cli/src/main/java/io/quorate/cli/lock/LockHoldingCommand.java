@@ -105,7 +105,7 @@ abstract class LockHoldingCommand extends ClientCommand {
         .add("name", name)
         .add("value", holder.value())
         .add("fencing_token", Long.toString(holder.fencingToken()))
-        .add("lease", Long.toUnsignedString(holder.leaseId()));
+        .add("lease_id", Long.toUnsignedString(holder.leaseId()));
   }
 
   private CommandFailure busy(String name) {

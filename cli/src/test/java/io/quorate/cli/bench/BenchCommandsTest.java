@@ -77,7 +77,7 @@ class BenchCommandsTest {
     assertEquals(20, keys().lines().count());
     assertEquals("uniform", JsonDocument.of(first.out()).get("parameters.distribution"));
     var second =
-        bench("get", 1, "--read-from", "follower", "--distribution", "zipfian", "-o", "json");
+        bench("get", 1, "--preference", "follower", "--distribution", "zipfian", "-o", "json");
     assertEquals(ExitCode.OK, second.code(), second::toString);
     assertEquals("zipfian", JsonDocument.of(second.out()).get("parameters.distribution"));
     assertEquals("null", JsonDocument.of(second.out()).get("load"));
@@ -180,12 +180,12 @@ class BenchCommandsTest {
         "put --distribution normal",
         "put --concern most",
         "put --read-share 0.5",
-        "put --read-consistency lease",
+        "put --consistency lease",
         "put --endpoints nonsense",
         "get --concern all",
-        "get --read-consistency strong",
-        "get --read-consistency bounded",
-        "get --read-from mars",
+        "get --consistency strong",
+        "get --consistency bounded",
+        "get --preference mars",
         "mixed --read-share 2",
         "mixed --read-share -0.1",
         "mixed --read-share NaN"

@@ -143,7 +143,7 @@ class DataCommandsTest {
   @Test
   void deleteSucceedsWhetherOrNotTheKeyExists() {
     runOk("kv", "put", "k", "v");
-    var delete = json(runOk("kv", "delete", "k", "--previous", "-o", "json"));
+    var delete = json(runOk("kv", "delete", "k", "--return-previous", "-o", "json"));
     assertEquals(true, delete.get("deleted"));
     assertEquals("v", delete.get("previous.value"));
     assertEquals(false, json(runOk("kv", "delete", "k", "-o", "json")).get("deleted"));
@@ -180,10 +180,12 @@ class DataCommandsTest {
   void grantsRenewsAndRevokesALease() {
     var lease = json(runOk("lease", "grant", "30s", "-o", "json"));
     assertEquals(30_000L, lease.get("ttl_ms"));
-    var id = lease.get("id").toString();
-    runOk("kv", "put", "k", "v", "--lease", id);
+    var id = lease.get("lease_id").toString();
+    runOk("kv", "put", "k", "v", "--lease-id", id);
     assertTrue(runOk("lease", "list").out().contains(id));
-    assertEquals(lease.get("id"), json(runOk("lease", "keep-alive", id, "-o", "json")).get("id"));
+    assertEquals(
+        lease.get("lease_id"),
+        json(runOk("lease", "keep-alive", id, "-o", "json")).get("lease_id"));
     assertEquals(1L, json(runOk("lease", "revoke", id, "-o", "json")).get("keys_deleted"));
     assertEquals(ExitCode.FAILED, cluster.run("lease", "keep-alive", id).code());
     assertEquals(0, json(runOk("lease", "list", "-o", "json")).size("items"));
@@ -191,8 +193,8 @@ class DataCommandsTest {
 
   @Test
   void rejectsADuplicateLeaseId() {
-    runOk("lease", "grant", "30s", "--id", "5");
-    var rejected = cluster.run("lease", "grant", "30s", "--id", "5");
+    runOk("lease", "grant", "30s", "--lease-id", "5");
+    var rejected = cluster.run("lease", "grant", "30s", "--lease-id", "5");
     assertEquals(ExitCode.FAILED, rejected.code());
     assertEquals("quorate: lease 5 already exists\n", rejected.err());
   }
@@ -202,9 +204,9 @@ class DataCommandsTest {
     runOk("kv", "put", "stock", "3");
     var text =
         """
-        {"compare":[{"key":"stock","value":"3"}],
+        {"compares":[{"key":"stock","value":"3"}],
          "then":[{"put":{"key":"stock","value":"2"}}],
-         "else":[{"get":{"key":"stock"}}]}
+         "otherwise":[{"get":{"key":"stock"}}]}
         """
             .getBytes(StandardCharsets.UTF_8);
     assertEquals(true, json(cluster.run(text, "txn", "-", "-o", "json")).get("succeeded"));
@@ -229,7 +231,7 @@ class DataCommandsTest {
             .getBytes(StandardCharsets.UTF_8);
     var imported = cluster.run(lines, "doc", "import", "c", "-", "-o", "json");
     assertEquals(2L, json(imported).get("documents"), imported::toString);
-    var hits = json(runOk("doc", "search", "c", "--vector", "[1,1]", "-k", "1", "-o", "json"));
+    var hits = json(runOk("doc", "search", "c", "--vector", "[1,1]", "--limit", "1", "-o", "json"));
     assertTrue(Json.text(hits.get("hits")).startsWith("[{\"id\":\"a\""), hits::toString);
     var found = runOk("doc", "query", "c", "--filter", "{\"tags\":5}", "--vectors").out().strip();
     assertEquals(
@@ -237,7 +239,7 @@ class DataCommandsTest {
         withoutRevisions(found));
     var text =
         """
-        {"compare":[{"collection":"c","key":"a","exists":true}],
+        {"compares":[{"collection":"c","key":"a","exists":true}],
          "then":[{"put_documents":{"collection":"c","documents":[{"id":"d"}]}},
                  {"delete_documents":{"collection":"c","ids":["a"]}}]}
         """
@@ -315,7 +317,7 @@ class DataCommandsTest {
     runOk("collection", "create", "c", "--dimension", "2", "--embedder", "http://localhost:1/v1");
     runOk(
         "doc", "insert", "c", "a", "--vector", "[1,0]", "--metadata", "{\"by\":{\"name\":\"A\"}}");
-    runOk("doc", "update", "c", "a", "--metadata", "{\"by.age\":3}");
+    runOk("doc", "update", "c", "a", "--set", "{\"by.age\":3}");
     var update =
         """
         {"then":[{"update_documents":{"collection":"c","ids":["a"],"set":{"n":1},"unset":["by.name"]}}]}
@@ -519,10 +521,10 @@ class DataCommandsTest {
     cluster.failWith(
         request -> {
           if (!request.getRead().hasSearchDocuments()) return Optional.empty();
-          matchAll.add(request.getRead().getSearchDocuments().getMatchAllTerms());
+          matchAll.add(request.getRead().getSearchDocuments().getAllTerms());
           return Optional.of(Error.newBuilder().setCode(ErrorCode.NOT_FOUND).build());
         });
-    for (var option : List.of("--operator=and", "--operator=or")) {
+    for (var option : List.of("--all-terms", "--exact")) {
       var _ = cluster.run("doc", "search", "c", "--text", "a b", option);
     }
     assertEquals(List.of(true, false), matchAll);

@@ -765,15 +765,15 @@ class DocImportCommandTest {
 
   @Test
   void conflictingVectorOptionsAreRejected() {
-    doc(ExitCode.USAGE, "insert", "a", "--vector", "[1,2]", "--embed", "text");
+    doc(ExitCode.USAGE, "insert", "a", "--vector", "[1,2]", "--text", "text");
   }
 
   @Test
   void updateKeepsTheVector() {
     runOk("insert", "a", "--vector", "[1,2]", "--metadata", "{\"x\":1,\"y\":2}");
-    runOk("update", "a", "--metadata", "{\"z\":3}", "--remove", "x");
+    runOk("update", "a", "--set", "{\"z\":3}", "--unset", "x");
     assertEquals("{'id':'a','metadata':{'y':2,'z':3},'vector':[1.0,2.0],'version':2}\n", all());
-    doc(ExitCode.FAILED, "update", "b", "--remove", "x");
+    doc(ExitCode.FAILED, "update", "b", "--unset", "x");
   }
 
   @Test

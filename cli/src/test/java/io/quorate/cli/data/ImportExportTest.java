@@ -144,8 +144,8 @@ class ImportExportTest {
 
   @Test
   void exportSkipsKeysThatHaveALease() {
-    runOk("lease", "grant", "1m", "--id", "7");
-    runOk("kv", "put", "app/job/.lock", "v", "--lease", "7");
+    runOk("lease", "grant", "1m", "--lease-id", "7");
+    runOk("kv", "put", "app/job/.lock", "v", "--lease-id", "7");
     runOk("kv", "put", "app/name", "v");
     var export = runOk("kv", "export", "--format", "tsv");
     assertEquals("app/name\tv\n", export.out());

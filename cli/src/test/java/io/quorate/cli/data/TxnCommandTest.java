@@ -22,22 +22,22 @@ class TxnCommandTest {
   void parsesComparisonsAndOperations() throws Exception {
     var json =
         """
-        {"compare": [
+        {"compares": [
            {"key": "a", "version": 3},
-           {"key": "b", "create_revision": "7", "is": "!="},
-           {"key": "c", "revision": "1800000000000000001", "is": "<"},
-           {"key": "d", "lease": 0, "is": ">"},
+           {"key": "b", "create_revision": "7", "relation": "!="},
+           {"key": "c", "revision": "1800000000000000001", "relation": "<"},
+           {"key": "d", "lease_id": 0, "relation": ">"},
            {"key": "e", "value": "x"},
            {"key_base64": "/w==", "value_base64": "AA=="},
            {"key": "f", "exists": false}],
          "then": [
-           {"put": {"key": "a", "value": "1", "lease": 5, "previous": true}},
+           {"put": {"key": "a", "value": "1", "lease_id": 5, "return_previous": true}},
            {"put": {"key": "a", "value": "1", "ttl_ms": 250}},
            {"delete": {"key": "b"}},
            {"delete_range": {"start": "a", "end": "b", "limit": 10}},
            {"delete_range": {"prefix": "p"}},
            {"get": {"key": "c"}}],
-         "else": []}
+         "otherwise": []}
         """;
     var expected =
         """
@@ -73,14 +73,14 @@ class TxnCommandTest {
           {'then': [{'put': {'key': 1}}]}                     | "key" must be a string
           {'then': [{'put': {'value': 'a'}}]}                 | "key" is missing
           {'then': [{'get': {'key': 'a'}, 'delete': {}}]}     | exactly one of put
-          {'compare': [{'key': 'a'}]}                         | exactly one of revision
-          {'compare': [{'key': 'a', 'version': -1}]}          | from 0
-          {'compare': [{'key': 'a', 'lease': 1, 'is': '=='}]} | must be =, !=
-          {'compare': [{'key': 'a', 'lease': 1, 'value': ''}]}| exactly one of revision
-          {'compare': [{'key': 'a', 'end': 'b', 'lease': 1}]} | cannot be combined with "key"
-          {'compare': [{'exists': true}]}                     | "key" is missing
+          {'compares': [{'key': 'a'}]}                         | exactly one of revision
+          {'compares': [{'key': 'a', 'version': -1}]}          | from 0
+          {'compares': [{'key': 'a', 'lease_id': 1, 'relation': '=='}]} | must be =, !=
+          {'compares': [{'key': 'a', 'lease_id': 1, 'value': ''}]}| exactly one of revision
+          {'compares': [{'key': 'a', 'end': 'b', 'lease_id': 1}]} | cannot be combined with "key"
+          {'compares': [{'exists': true}]}                     | "key" is missing
           {'then': [{'get_range': {'limit': 0}}]}             | "limit" must be from 1
-          {'then': [{'transaction': {'else': [null]}}]}       | must not contain null
+          {'then': [{'transaction': {'otherwise': [null]}}]}       | must not contain null
           {'then': [], 'then': []}                            | Duplicate field
           {'then': [] } x                                     | Unrecognized token
           {'then': [                                          | end-of-input

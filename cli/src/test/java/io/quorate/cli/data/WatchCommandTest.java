@@ -54,7 +54,7 @@ class WatchCommandTest {
     var result = cluster.run("watch", "a/", "--limit", "2");
     assertEquals(ExitCode.OK, result.code(), result::toString);
     assertEquals("1\tPUT\ta/1\ttwo\\nlines\n2\tEXPIRE\ta/1\n", result.out());
-    assertEquals("To resume, use --from c2\n", result.err());
+    assertEquals("To resume, use --cursor c2\n", result.err());
     assertEquals("a/", cluster.watch().requests.getFirst().getPrefix().toStringUtf8());
   }
 
@@ -62,7 +62,8 @@ class WatchCommandTest {
   void printsOneJsonObjectPerEvent() {
     send(WatchEvent.Type.PUT, "a", "1");
     send(WatchEvent.Type.EXPIRE, "a", "");
-    var result = cluster.run("watch", "--key=a", "--from=c0", "--progress", "--limit=2", "-ojson");
+    var result =
+        cluster.run("watch", "--key=a", "--cursor=c0", "--progress", "--limit=2", "-ojson");
     var events = result.out().lines().map(JsonDocument::of).toList();
     assertEquals(
         List.of("progress", "put", "expire"), events.stream().map(it -> it.get("type")).toList());
@@ -108,7 +109,7 @@ class WatchCommandTest {
   @Test
   void anExpiredCursorFailsWithAdvice() {
     cluster.watch().error = Error.newBuilder().setCode(ErrorCode.CURSOR_EXPIRED).build();
-    var result = cluster.run("watch", "", "--from", "old");
+    var result = cluster.run("watch", "", "--cursor", "old");
     assertEquals(ExitCode.FAILED, result.code(), result::toString);
     assertTrue(result.err().contains("use --snapshot"), result::toString);
   }
@@ -119,10 +120,10 @@ class WatchCommandTest {
         List.of(
             "watch",
             "watch a --key b",
-            "watch a --snapshot --from c",
+            "watch a --snapshot --cursor c",
             "watch a --limit 0",
             "watch a --start-revision 0",
-            "watch a --start-revision 1 --from c")) {
+            "watch a --start-revision 1 --cursor c")) {
       assertEquals(ExitCode.USAGE, cluster.run(line.split(" ", -1)).code(), line);
     }
   }

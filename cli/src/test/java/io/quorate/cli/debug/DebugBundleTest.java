@@ -82,7 +82,7 @@ class DebugBundleTest {
 
     run(ExitCode.OK, "kv put canary-key canary-value");
     run(ExitCode.FAILED, "kv put canary-denied canary-value --token-file " + readerToken);
-    run(ExitCode.OK, "collection create pages --text body");
+    run(ExitCode.OK, "collection create pages --text-field body");
     run(ExitCode.OK, "doc insert pages canary-id --metadata {\"body\":\"canary\",\"canary\":1}");
     run(ExitCode.OK, "doc search pages --text canary");
   }

@@ -78,16 +78,16 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
       String from,
       List<CollectionInfo> found,
       CallScope scope) {
-    var list = ListCollections.newBuilder().setFrom(from);
+    var list = ListCollections.newBuilder().setPage(from);
     return kv.read(callOptions, ReadRequest.newBuilder().setListCollections(list), scope)
         .thenCompose(
             reply -> {
               var page = reply.getCollections();
               page.getCollectionsList()
                   .forEach(collection -> found.add(DocumentCodec.collection(collection)));
-              return page.getNext().isEmpty()
+              return page.getNextPage().isEmpty()
                   ? CompletableFuture.completedFuture(List.copyOf(found))
-                  : list(kv, callOptions, page.getNext(), found, scope);
+                  : list(kv, callOptions, page.getNextPage(), found, scope);
             });
   }
 
@@ -409,7 +409,7 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
     if (query.isEmpty()) {
       throw new IllegalArgumentException("the query must not be empty");
     }
-    return search(callOptions, request(options).setEmbedText(query).setText(text), scope);
+    return search(callOptions, request(options).setQuery(query).setText(text), scope);
   }
 
   static SearchDocuments.Builder request(SearchOptions options) {

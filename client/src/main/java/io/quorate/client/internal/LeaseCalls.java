@@ -50,7 +50,7 @@ record LeaseCalls(KvCalls kv) {
 
   private CompletableFuture<List<LeaseInfo>> list(
       CallOptions callOptions, long from, List<LeaseInfo> found, CallScope scope) {
-    var list = ReadRequest.newBuilder().setLeaseList(LeaseList.newBuilder().setFrom(from));
+    var list = ReadRequest.newBuilder().setLeaseList(LeaseList.newBuilder().setPage(from));
     var sent = System.nanoTime();
     return kv.read(callOptions, list, scope)
         .thenCompose(
@@ -59,9 +59,9 @@ record LeaseCalls(KvCalls kv) {
               leases
                   .getLeasesList()
                   .forEach(lease -> found.add(ProtoDecoder.leaseInfo(lease, sent)));
-              return leases.getNext() == 0
+              return leases.getNextPage() == 0
                   ? CompletableFuture.completedFuture(List.copyOf(found))
-                  : list(callOptions, leases.getNext(), found, scope);
+                  : list(callOptions, leases.getNextPage(), found, scope);
             });
   }
 

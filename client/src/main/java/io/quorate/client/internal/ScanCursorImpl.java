@@ -226,7 +226,7 @@ abstract class ScanCursorImpl<T> implements Iterable<T>, AutoCloseable {
         // Such a request would scan all keys.
         throw new IllegalArgumentException("the collection name must not be empty");
       }
-      return ScanRequest.newBuilder().setCollection(name).setPin(true).build();
+      return ScanRequest.newBuilder().setCollection(name).setSnapshot(true).build();
     }
 
     @Override

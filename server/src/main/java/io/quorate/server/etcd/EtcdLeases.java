@@ -159,12 +159,12 @@ final class EtcdLeases {
 
   private static CompletableFuture<ReadReply> readPages(
       long from, EtcdCall call, Consumer<List<LeaseInfo>> pages) {
-    var list = ReadRequest.newBuilder().setLeaseList(LeaseList.newBuilder().setFrom(from));
+    var list = ReadRequest.newBuilder().setLeaseList(LeaseList.newBuilder().setPage(from));
     return call.read(list.build())
         .thenCompose(
             reply -> {
               pages.accept(reply.getLeases().getLeasesList());
-              long next = reply.getLeases().getNext();
+              long next = reply.getLeases().getNextPage();
               return next == 0
                   ? CompletableFuture.completedFuture(reply)
                   : readPages(next, call, pages);

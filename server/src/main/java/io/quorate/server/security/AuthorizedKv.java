@@ -176,13 +176,14 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
             .toList();
     UnaryOperator<CollectionList> prepend =
         rest -> CollectionList.newBuilder().addAllCollections(visible).mergeFrom(rest).build();
-    String next = reply.getCollections().getNext();
+    String next = reply.getCollections().getNextPage();
     CompletableFuture<CollectionList> rest;
     if (next.isEmpty() || permissions.seesCollection(next)) {
-      rest = CompletableFuture.completedFuture(CollectionList.newBuilder().setNext(next).build());
+      rest =
+          CompletableFuture.completedFuture(CollectionList.newBuilder().setNextPage(next).build());
     } else {
       var nextPage = request.toBuilder();
-      nextPage.getListCollectionsBuilder().setFrom(next);
+      nextPage.getListCollectionsBuilder().setPage(next);
       rest = read(nextPage.build(), access).thenApply(ReadReply::getCollections);
     }
     return rest.thenApply(prepend).thenApply(all -> reply.toBuilder().setCollections(all).build());

@@ -168,7 +168,7 @@ class AuthorizerTest {
                 CompletableFuture.completedFuture(
                     ReadReply.newBuilder()
                         .setCollections(
-                            request.getListCollections().getFrom().isEmpty()
+                            request.getListCollections().getPage().isEmpty()
                                 ? page("hidden2", "hidden1", "mine1")
                                 : page("mine3", "hidden2", "mine2"))
                         .build()));
@@ -243,7 +243,7 @@ class AuthorizerTest {
   }
 
   private static CollectionList page(String next, String... names) {
-    var page = CollectionList.newBuilder().setNext(next);
+    var page = CollectionList.newBuilder().setNextPage(next);
     Stream.of(names).forEach(name -> page.addCollections(Collection.newBuilder().setName(name)));
     return page.build();
   }

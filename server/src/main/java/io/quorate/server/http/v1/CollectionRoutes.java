@@ -209,7 +209,7 @@ public final class CollectionRoutes {
   }
 
   private static CompletableFuture<CollectionPage> list(Page request, ApiCall call) {
-    var list = ListCollections.newBuilder().setFrom(orEmpty(request.page));
+    var list = ListCollections.newBuilder().setPage(orEmpty(request.page));
     return call.read(ReadRequest.newBuilder().setListCollections(list))
         .thenApply(
             reply ->
@@ -217,7 +217,7 @@ public final class CollectionRoutes {
                     reply.getCollections().getCollectionsList().stream()
                         .map(CollectionInfo::of)
                         .toList(),
-                    emptyToNull(reply.getCollections().getNext()),
+                    emptyToNull(reply.getCollections().getNextPage()),
                     ReadHeader.of(reply)));
   }
 

@@ -158,8 +158,8 @@ public final class DocumentReadRoutes {
           SearchDocuments.newBuilder()
               .setCollection(collection)
               .addAllVector(DocumentFields.vector(vector, vectorBase64))
-              .setEmbedText(orEmpty(query))
-              .setK(limit == null ? 10 : limit)
+              .setQuery(orEmpty(query))
+              .setLimit(limit == null ? 10 : limit)
               .setOffset(offset == null ? 0 : offset)
               .setFilter(fields(filter))
               .setVectors(isTrue(vectors))
@@ -169,7 +169,7 @@ public final class DocumentReadRoutes {
               .setExplain(isTrue(explain))
               .setText(orEmpty(text))
               .addAllTextFields(orEmpty(textFields))
-              .setMatchAllTerms(isTrue(allTerms))
+              .setAllTerms(isTrue(allTerms))
               .setTextWeight(textWeight == null ? 1 : textWeight);
       if (minScore != null) {
         search.setMinScore(minScore);

@@ -20,7 +20,7 @@ public record KeyRecord(
         String createRevision,
     @JsonPropertyDescription("the number of puts since the key was created") long version,
     @JsonPropertyDescription("the ID of the key's lease; absent if it has none")
-        @Nullable String lease,
+        @Nullable String leaseId,
     @JsonPropertyDescription("the remaining time to live; absent if the key has none")
         @Nullable Long ttlMs) {
 

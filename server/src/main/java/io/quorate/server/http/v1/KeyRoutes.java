@@ -55,7 +55,7 @@ public final class KeyRoutes {
       @JsonPropertyDescription("replaces value for binary data") @Nullable String valueBase64,
       @JsonPropertyDescription(TTL) @Nullable Long ttlMs,
       @JsonPropertyDescription("the ID of a lease whose end deletes the key")
-          @Nullable String lease,
+          @Nullable String leaseId,
       @JsonPropertyDescription(IF_REVISION) @Nullable String ifRevision,
       @JsonPropertyDescription(IF_VERSION) @Nullable Long ifVersion,
       @JsonPropertyDescription("whether the key must not exist") @Nullable Boolean ifAbsent,
@@ -213,7 +213,7 @@ public final class KeyRoutes {
         put(
                 JsonFields.bytes("key", request.key, request.keyBase64),
                 JsonFields.bytes("value", request.value, request.valueBase64),
-                request.lease,
+                request.leaseId,
                 request.ttlMs)
             .setReturnPrevious(Boolean.TRUE.equals(request.returnPrevious));
     Precondition condition = condition(request.ifRevision, request.ifVersion, request.ifAbsent);
@@ -228,10 +228,10 @@ public final class KeyRoutes {
   }
 
   static Put.Builder put(
-      ByteString key, ByteString value, @Nullable String lease, @Nullable Long ttlMs) {
+      ByteString key, ByteString value, @Nullable String leaseId, @Nullable Long ttlMs) {
     Put.Builder put = Put.newBuilder().setKey(key).setValue(value);
-    if (lease != null) {
-      put.setLeaseId(JsonFields.parseUnsigned("lease", lease));
+    if (leaseId != null) {
+      put.setLeaseId(JsonFields.parseUnsigned("lease_id", leaseId));
     }
     if (ttlMs != null) {
       put.setTtlMs(JsonFields.positive("ttl_ms", ttlMs));
@@ -299,7 +299,7 @@ public final class KeyRoutes {
             .setDescending(Boolean.TRUE.equals(request.descending))
             .setCountOnly(countOnly)
             .setAtRevision(atRevision(request.atRevision))
-            .setPin(Boolean.TRUE.equals(request.snapshot));
+            .setSnapshot(Boolean.TRUE.equals(request.snapshot));
     return call.read(ReadRequest.newBuilder().setScan(scan))
         .thenApply(
             reply -> {

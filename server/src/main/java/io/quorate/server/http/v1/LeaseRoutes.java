@@ -28,15 +28,15 @@ public final class LeaseRoutes {
   record GrantLease(
       @JsonPropertyDescription("the time to live, from 1 second to 31 days") Long ttlMs,
       @JsonPropertyDescription("the ID of the new lease; default: a random ID")
-          @Nullable String id) {}
+          @Nullable String leaseId) {}
 
-  record LeaseId(String id) {
+  record LeaseId(String leaseId) {
     long value() {
-      return JsonFields.parseUnsigned("id", id);
+      return JsonFields.parseUnsigned("lease_id", leaseId);
     }
   }
 
-  public record LeaseState(String id, long ttlMs, long remainingMs) {
+  public record LeaseState(String leaseId, long ttlMs, long remainingMs) {
     public static LeaseState of(LeaseResult lease) {
       return new LeaseState(
           JsonFields.unsigned(lease.getLeaseId()), lease.getTtlMs(), lease.getRemainingMs());
@@ -50,7 +50,7 @@ public final class LeaseRoutes {
   }
 
   record RevokeLeaseResponse(
-      String id,
+      String leaseId,
       long keysDeleted,
       @JsonPropertyDescription("whether the cluster is still deleting the lease's remaining keys")
           boolean more,
@@ -62,16 +62,16 @@ public final class LeaseRoutes {
       @JsonPropertyDescription("the user who was granted the lease; absent if it has no owner")
           @Nullable String owner) {
     public static Lease of(LeaseInfo lease) {
-      String id = JsonFields.unsigned(lease.getLeaseId());
+      String leaseId = JsonFields.unsigned(lease.getLeaseId());
       return new Lease(
-          new LeaseState(id, lease.getTtlMs(), lease.getRemainingMs()),
+          new LeaseState(leaseId, lease.getTtlMs(), lease.getRemainingMs()),
           lease.getKeys(),
           JsonFields.emptyToNull(lease.getOwner()));
     }
   }
 
   record GetLease(
-      String id,
+      String leaseId,
       @JsonPropertyDescription("whether to return attached_keys") @Nullable Boolean keys) {}
 
   public record AttachedKey(@Nullable String key, @Nullable String keyBase64) {}
@@ -108,11 +108,15 @@ public final class LeaseRoutes {
             .write(GrantLease.class, LeaseResponse.class, LeaseRoutes::grant),
         Route.v1("GET", "/v1/leases", "listLeases", "lists leases")
             .read(ListLeases.class, ListLeasesResponse.class, LeaseRoutes::list),
-        Route.v1("GET", "/v1/leases/{id}", "getLease", "returns a lease without renewing it")
+        Route.v1("GET", "/v1/leases/{lease_id}", "getLease", "returns a lease without renewing it")
             .read(GetLease.class, GetLeaseResponse.class, LeaseRoutes::get),
-        Route.v1("POST", "/v1/leases/{id}/keep-alive", "keepLeaseAlive", "renews a lease")
+        Route.v1("POST", "/v1/leases/{lease_id}/keep-alive", "keepLeaseAlive", "renews a lease")
             .write(LeaseId.class, LeaseResponse.class, LeaseRoutes::keepAlive),
-        Route.v1("DELETE", "/v1/leases/{id}", "revokeLease", "revokes a lease and deletes its keys")
+        Route.v1(
+                "DELETE",
+                "/v1/leases/{lease_id}",
+                "revokeLease",
+                "revokes a lease and deletes its keys")
             .write(LeaseId.class, RevokeLeaseResponse.class, LeaseRoutes::revoke));
   }
 
@@ -120,12 +124,15 @@ public final class LeaseRoutes {
     LeaseGrant.Builder grant =
         LeaseGrant.newBuilder()
             .setTtlMs(JsonFields.positive("ttl_ms", request.ttlMs))
-            .setLeaseId(request.id == null ? 0 : JsonFields.parseUnsigned("id", request.id));
+            .setLeaseId(
+                request.leaseId == null
+                    ? 0
+                    : JsonFields.parseUnsigned("lease_id", request.leaseId));
     return call.write(Operation.newBuilder().setLeaseGrant(grant))
         .thenApply(
             reply -> {
               LeaseResponse response = LeaseResponse.of(reply);
-              call.setResponseHeader("Location", "/v1/leases/" + response.lease.id);
+              call.setResponseHeader("Location", "/v1/leases/" + response.lease.leaseId);
               return response;
             });
   }
@@ -143,20 +150,20 @@ public final class LeaseRoutes {
             reply -> {
               LeaseResult lease = reply.getResult().getLease();
               return new RevokeLeaseResponse(
-                  id.id, lease.getKeysDeleted(), lease.getMore(), WriteReceipt.of(reply));
+                  id.leaseId, lease.getKeysDeleted(), lease.getMore(), WriteReceipt.of(reply));
             });
   }
 
   private static CompletableFuture<GetLeaseResponse> get(GetLease request, ApiCall call) {
     LeaseGet.Builder get =
         LeaseGet.newBuilder()
-            .setLeaseId(JsonFields.parseUnsigned("id", request.id))
+            .setLeaseId(JsonFields.parseUnsigned("lease_id", request.leaseId))
             .setKeys(JsonFields.isTrue(request.keys));
     return call.read(ReadRequest.newBuilder().setLeaseGet(get))
         .thenApply(
             reply -> {
               if (!reply.getLease().getFound()) {
-                throw RequestException.notFound("lease " + request.id + " does not exist");
+                throw RequestException.notFound("lease " + request.leaseId + " does not exist");
               }
               return GetLeaseResponse.of(reply, get.getKeys());
             });
@@ -166,14 +173,14 @@ public final class LeaseRoutes {
     LeaseList.Builder list =
         LeaseList.newBuilder().setLimit(JsonFields.optionalCount("limit", request.limit));
     if (request.page != null) {
-      list.setFrom(JsonFields.parseUnsigned("page", request.page));
+      list.setPage(JsonFields.parseUnsigned("page", request.page));
     }
     return call.read(ReadRequest.newBuilder().setLeaseList(list))
         .thenApply(
             reply ->
                 new ListLeasesResponse(
                     reply.getLeases().getLeasesList().stream().map(Lease::of).toList(),
-                    JsonFields.unsignedUnlessZero(reply.getLeases().getNext()),
+                    JsonFields.unsignedUnlessZero(reply.getLeases().getNextPage()),
                     ReadHeader.of(reply)));
   }
 }

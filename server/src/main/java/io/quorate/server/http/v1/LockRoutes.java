@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 public record LockRoutes(Supplier<LockApi> locks) {
   record AcquireLock(
       @InQuery String name,
-      @JsonPropertyDescription("the ID of the lease whose end releases the lock") String lease,
+      @JsonPropertyDescription("the ID of the lease whose end releases the lock") String leaseId,
       @JsonPropertyDescription("a value that others can read while the lease holds the lock")
           @Nullable String value,
       @Nullable String valueBase64,
@@ -46,7 +46,7 @@ public record LockRoutes(Supplier<LockApi> locks) {
 
   record LockHolder(
       @JsonPropertyDescription("the key that exists while the lock is held") String key,
-      String lease,
+      String leaseId,
       @Nullable String value,
       @Nullable String valueBase64,
       @JsonPropertyDescription("the create revision of the key, which increases with each holder")
@@ -80,7 +80,7 @@ public record LockRoutes(Supplier<LockApi> locks) {
 
   record GetLockResponse(LockHolder holder, ReadHeader header) {}
 
-  record ReleaseLock(String name, String lease) {}
+  record ReleaseLock(String name, String leaseId) {}
 
   record ReleaseLockResponse(
       @JsonPropertyDescription("whether the lease held the lock") boolean released) {}
@@ -93,7 +93,7 @@ public record LockRoutes(Supplier<LockApi> locks) {
       @JsonPropertyDescription("next_page from the previous response") @Nullable String page) {}
 
   public record Contender(
-      String lease,
+      String leaseId,
       @JsonPropertyDescription("the lease's owner; absent unless the caller may see the lease")
           @Nullable String owner,
       @JsonPropertyDescription("absent unless the caller may see the lease")
@@ -154,7 +154,7 @@ public record LockRoutes(Supplier<LockApi> locks) {
     AcquireLockRequest request =
         AcquireLockRequest.newBuilder()
             .setName(fields.name)
-            .setLeaseId(JsonFields.parseUnsigned("lease", fields.lease))
+            .setLeaseId(JsonFields.parseUnsigned("lease_id", fields.leaseId))
             .setValue(Objects.requireNonNullElse(value, ByteString.EMPTY))
             .setWaitMs((int) JsonFields.inRange("wait_ms", waitMs, 0, Integer.MAX_VALUE))
             .build();
@@ -193,7 +193,7 @@ public record LockRoutes(Supplier<LockApi> locks) {
     ReleaseLockRequest request =
         ReleaseLockRequest.newBuilder()
             .setName(fields.name)
-            .setLeaseId(JsonFields.parseUnsigned("lease", fields.lease))
+            .setLeaseId(JsonFields.parseUnsigned("lease_id", fields.leaseId))
             .build();
     return locks
         .get()
@@ -206,14 +206,14 @@ public record LockRoutes(Supplier<LockApi> locks) {
         ListLocks.newBuilder()
             .setPrefix(JsonFields.orEmpty(fields.prefix))
             .setLimit(JsonFields.optionalCount("limit", fields.limit))
-            .setFrom(
+            .setPage(
                 JsonFields.decodeBase64("page", JsonFields.orEmpty(fields.page)).toStringUtf8());
     return call.read(ReadRequest.newBuilder().setListLocks(list))
         .thenApply(
             reply ->
                 new ListLocksResponse(
                     reply.getLocks().getLocksList().stream().map(LockState::of).toList(),
-                    JsonFields.pageToken(reply.getLocks().getNextBytes()),
+                    JsonFields.pageToken(reply.getLocks().getNextPageBytes()),
                     ReadHeader.of(reply)));
   }
 }

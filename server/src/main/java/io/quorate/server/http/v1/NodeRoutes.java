@@ -99,7 +99,7 @@ public record NodeRoutes(AdminRequestExecutor admin) {
       @JsonPropertyDescription("whether the last rolled-back write was a delete") boolean deleted,
       @Nullable String value,
       @Nullable String valueBase64,
-      @Nullable String lease,
+      @Nullable String leaseId,
       @JsonPropertyDescription("the time to live that remained when the key was rolled back")
           @Nullable Long ttlMs,
       @Nullable StoredDocument document,

@@ -3,7 +3,6 @@ package io.quorate.server.http.v1;
 import static io.quorate.server.http.route.JsonFields.isTrue;
 import static io.quorate.server.http.route.JsonFields.orEmpty;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
@@ -47,10 +46,10 @@ public final class TransactionRoutes {
   private TransactionRoutes() {}
 
   public record RunTransaction(
-      @Nullable List<Comparison> compare,
+      @Nullable List<Comparison> compares,
       @JsonPropertyDescription("the operations to apply if all comparisons hold")
           @Nullable List<TransactionStep> then,
-      @JsonProperty("else") @JsonPropertyDescription("the operations to apply otherwise")
+      @JsonPropertyDescription("the operations to apply otherwise")
           @Nullable List<TransactionStep> otherwise) {
     /**
      * Converts the request.
@@ -67,8 +66,7 @@ public final class TransactionRoutes {
             "a transaction can have at most " + OperationInfo.MAX_DEPTH + " levels");
       }
       Transaction.Builder transaction = Transaction.newBuilder();
-      orEmpty(compare)
-          .forEach(comparison -> transaction.addCompares(TransactionRoutes.compare(comparison)));
+      orEmpty(compares).forEach(comparison -> transaction.addCompares(compare(comparison)));
       orEmpty(then).forEach(step -> transaction.addThen(operation(step, depth)));
       orEmpty(otherwise).forEach(step -> transaction.addOtherwise(operation(step, depth)));
       return transaction.build();
@@ -90,11 +88,11 @@ public final class TransactionRoutes {
       @Nullable String endBase64,
       @JsonPropertyDescription("if given, key is the ID of a document in this collection")
           @Nullable String collection,
-      @JsonPropertyDescription("the operator: = (default), !=, < or >") @Nullable String is,
+      @JsonPropertyDescription("the operator: = (default), !=, < or >") @Nullable String relation,
       @Nullable String revision,
       @Nullable String createRevision,
       @Nullable Long version,
-      @JsonDeserialize(using = StringOrInteger.class) @Nullable String lease,
+      @JsonDeserialize(using = StringOrInteger.class) @Nullable String leaseId,
       @Nullable Boolean exists,
       @Nullable String value,
       @Nullable String valueBase64)
@@ -116,11 +114,12 @@ public final class TransactionRoutes {
       @Nullable String keyBase64,
       @Nullable String value,
       @Nullable String valueBase64,
-      @JsonDeserialize(using = StringOrInteger.class) @Nullable String lease,
+      @JsonDeserialize(using = StringOrInteger.class) @Nullable String leaseId,
       @JsonPropertyDescription(KeyRoutes.TTL) @Nullable Long ttlMs,
-      @Nullable Boolean previous) {}
+      @Nullable Boolean returnPrevious) {}
 
-  record DeleteStep(@Nullable String key, @Nullable String keyBase64, @Nullable Boolean previous) {}
+  record DeleteStep(
+      @Nullable String key, @Nullable String keyBase64, @Nullable Boolean returnPrevious) {}
 
   record GetStep(@Nullable String key, @Nullable String keyBase64) {}
 
@@ -274,24 +273,24 @@ public final class TransactionRoutes {
   private static Compare.Builder compare(Comparison json) {
     ByteString value = JsonFields.optionalBytes("value", json.value, json.valueBase64);
     requireOne(
-        "a comparison needs exactly one of revision, create_revision, version, lease, exists and"
-            + " value",
+        "a comparison needs exactly one of revision, create_revision, version, lease_id, exists"
+            + " and value",
         json.revision,
         json.createRevision,
         json.version,
-        json.lease,
+        json.leaseId,
         json.exists,
         value);
     Compare.Builder compare =
-        target(json).setRelation(relation(Objects.requireNonNullElse(json.is, "=")));
+        target(json).setRelation(relation(Objects.requireNonNullElse(json.relation, "=")));
     if (json.revision != null) {
       compare.setRevision(JsonFields.parseUnsigned("revision", json.revision));
     } else if (json.createRevision != null) {
       compare.setCreateRevision(JsonFields.parseUnsigned("create_revision", json.createRevision));
     } else if (json.version != null) {
       compare.setVersion(notNegative("version", json.version));
-    } else if (json.lease != null) {
-      compare.setLeaseId(JsonFields.parseUnsigned("lease", json.lease));
+    } else if (json.leaseId != null) {
+      compare.setLeaseId(JsonFields.parseUnsigned("lease_id", json.leaseId));
     } else if (json.exists != null) {
       compare.setExists(json.exists);
     } else if (value != null) {
@@ -329,7 +328,7 @@ public final class TransactionRoutes {
       case "!=" -> Relation.NOT_EQUAL;
       case "<" -> Relation.LESS;
       case ">" -> Relation.GREATER;
-      default -> throw HttpException.invalid("\"is\" must be =, !=, < or >; found " + symbol);
+      default -> throw HttpException.invalid("\"relation\" must be =, !=, < or >; found " + symbol);
     };
   }
 
@@ -353,15 +352,15 @@ public final class TransactionRoutes {
           KeyRoutes.put(
                   JsonFields.bytes("key", put.key, put.keyBase64),
                   JsonFields.bytes("value", put.value, put.valueBase64),
-                  put.lease,
+                  put.leaseId,
                   put.ttlMs)
-              .setReturnPrevious(Boolean.TRUE.equals(put.previous)));
+              .setReturnPrevious(Boolean.TRUE.equals(put.returnPrevious)));
     } else if (step.delete != null) {
       DeleteStep delete = step.delete;
       operation.setDelete(
           Delete.newBuilder()
               .setKey(JsonFields.bytes("key", delete.key, delete.keyBase64))
-              .setReturnPrevious(Boolean.TRUE.equals(delete.previous)));
+              .setReturnPrevious(Boolean.TRUE.equals(delete.returnPrevious)));
     } else if (step.deleteRange != null) {
       KeyRoutes.DeleteKeys range = step.deleteRange;
       operation.setDeleteRange(range.toDelete(range.limit(), range.unbounded()));

@@ -47,7 +47,7 @@ public final class WatchEventSource implements EventSource {
           String revision,
       @Nullable String createRevision,
       @Nullable Long version,
-      @Nullable String lease,
+      @Nullable String leaseId,
       @Nullable Long ttlMs,
       @Nullable KeyRecord previous,
       boolean lastInTransaction,

@@ -17,11 +17,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
-/** Replaces the {@code embed_text} of a search with its vector. Thread-safe; never blocks. */
+/** Replaces the {@code query} of a search with its vector. Thread-safe; never blocks. */
 public record EmbeddingReads(ReadApi reads, Embedders embedders) implements ReadApi {
   @Override
   public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext context) {
-    if (request.getSearchDocuments().getEmbedText().isEmpty()) {
+    if (request.getSearchDocuments().getQuery().isEmpty()) {
       return reads.read(request, context);
     }
     Deadline deadline = Deadline.ofRequest(request.getOptions().getTimeoutMs());
@@ -37,8 +37,8 @@ public record EmbeddingReads(ReadApi reads, Embedders embedders) implements Read
     }
     Collection collection =
         collectionWithEmbedder(reads, search.getCollection(), request.getOptions(), context);
-    var embedded = search.toBuilder().clearEmbedText();
-    List<String> texts = List.of(search.getEmbedText());
+    var embedded = search.toBuilder().clearQuery();
+    List<String> texts = List.of(search.getQuery());
     for (float number : embed(embedders, collection, texts, context).getFirst()) {
       embedded.addVector(number);
     }

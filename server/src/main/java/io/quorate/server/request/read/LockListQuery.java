@@ -27,9 +27,9 @@ record LockListQuery(ListLocks request, Requester requester) implements ReadQuer
     var page = LockList.newBuilder();
     long bytes = 0;
     int queueKeys = 0;
-    for (String name : view.lockNames(request.getPrefix(), request.getFrom(), limit + 1)) {
+    for (String name : view.lockNames(request.getPrefix(), request.getPage(), limit + 1)) {
       if (page.getLocksCount() == limit || bytes >= PAGE_BYTES || queueKeys >= MAX_QUEUE_KEYS) {
-        page.setNext(name);
+        page.setNextPage(name);
         break;
       }
       Bytes start = Bytes.utf8(name + LockKeyFormat.WAITERS);

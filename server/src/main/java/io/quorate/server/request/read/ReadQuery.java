@@ -75,7 +75,7 @@ interface ReadQuery {
       case LEASE_LIST -> {
         long limit = Integer.toUnsignedLong(request.getLeaseList().getLimit());
         yield new Leases(
-            request.getLeaseList().getFrom(),
+            request.getLeaseList().getPage(),
             limit == 0 ? MAX_LEASES : (int) Math.min(limit, MAX_LEASES),
             requester(call));
       }
@@ -281,7 +281,7 @@ interface ReadQuery {
         if (leases.getLeasesCount() < limit) {
           leases.addLeases(result(lease));
         } else {
-          leases.setNext(lease.leaseId());
+          leases.setNextPage(lease.leaseId());
         }
       }
       reply.setLeases(leases);

@@ -290,7 +290,8 @@ public final class ReadService implements ReadApi, AutoCloseable {
       return serve(
           options,
           call,
-          new FirstPageScan(range, Bytes.EMPTY, request.getPin(), cursors, call.caller().client()));
+          new FirstPageScan(
+              range, Bytes.EMPTY, request.getSnapshot(), cursors, call.caller().client()));
     }
     PageToken token = PageToken.decode(request.getPage(), range);
     if (token.isPinned() && !token.node().equals(source.nodeId())) {
@@ -311,7 +312,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
             options,
             call,
             new FirstPageScan(
-                range, token.resume(), request.getPin(), cursors, call.caller().client()));
+                range, token.resume(), request.getSnapshot(), cursors, call.caller().client()));
   }
 
   private CompletableFuture<ReadReply> readPinnedPage(

@@ -773,15 +773,15 @@ class ReadServiceTest {
             .getLeases();
     assertEquals(
         List.of(7L), list.getLeasesList().stream().map(lease -> lease.getLeaseId()).toList());
-    assertEquals(8, list.getNext());
+    assertEquals(8, list.getNextPage());
     var rest =
         eventual(
                 ReadRequest.newBuilder()
-                    .setLeaseList(LeaseList.newBuilder().setLimit(1).setFrom(list.getNext())))
+                    .setLeaseList(LeaseList.newBuilder().setLimit(1).setPage(list.getNextPage())))
             .join()
             .getLeases();
     assertEquals(8, rest.getLeases(0).getLeaseId());
-    assertEquals(0, rest.getNext());
+    assertEquals(0, rest.getNextPage());
   }
 
   @Test

@@ -111,7 +111,7 @@ class ScanTest {
 
   @Test
   void aPinnedScanReadsAllPagesFromOneSnapshot() {
-    var scan = range("k1", "k6").setLimit(3).setPin(true);
+    var scan = range("k1", "k6").setLimit(3).setSnapshot(true);
     ReadReply first = read(scan).join();
     assertEquals(List.of("k1", "k2", "k3"), keys(first.getScan().getKvsList()));
     assertEquals(1, service.pinnedScans());
@@ -149,7 +149,7 @@ class ScanTest {
   }
 
   private ScanRequest secondPageOf(String client) {
-    var scan = range("", "").setLimit(1).setPin(true);
+    var scan = range("", "").setLimit(1).setSnapshot(true);
     var request = ReadRequest.newBuilder().setOptions(EVENTUAL).setScan(scan).build();
     var call = context.withCaller(new Caller(Caller.Origin.CLIENT, client));
     return scan.setPage(service.read(request, call).join().getScan().getNextPage()).build();
@@ -162,7 +162,7 @@ class ScanTest {
     var scan =
         ReadRequest.newBuilder()
             .setOptions(EVENTUAL)
-            .setScan(range("", "").setLimit(1).setPin(true));
+            .setScan(range("", "").setLimit(1).setSnapshot(true));
     for (int i = 0; i < 2 * MAX_PINNED; i++) {
       service.read(scan.build(), noisy).join();
     }
@@ -171,7 +171,7 @@ class ScanTest {
 
   @Test
   void aPageCanBeRequestedTwice() {
-    var scan = range("", "").setLimit(3).setPin(true);
+    var scan = range("", "").setLimit(3).setSnapshot(true);
     ByteString next = read(scan).join().getScan().getNextPage();
     ReadReply second = read(scan.setPage(next)).join();
     assertEquals(second, read(scan.setPage(next)).join());
@@ -179,7 +179,7 @@ class ScanTest {
 
   @Test
   void retriesOfASlowScanDoNotBlockOtherScans() {
-    var scan = range("", "").setLimit(3).setPin(true);
+    var scan = range("", "").setLimit(3).setSnapshot(true);
     scan.setPage(read(scan).join().getScan().getNextPage());
     ScanCursorTable.Pin pin =
         service.cursors.find(
@@ -230,18 +230,18 @@ class ScanTest {
 
   @Test
   void anEmptyRangeIsAnEmptyPage() {
-    ScanPage page = read(range("k5", "k5").setPin(true)).join().getScan();
+    ScanPage page = read(range("k5", "k5").setSnapshot(true)).join().getScan();
     assertEquals(0, page.getKvsCount());
     assertTrue(page.getNextPage().isEmpty());
     assertEquals(0, service.pinnedScans());
   }
 
   private ByteString pinnedPage() {
-    return read(range("", "").setLimit(3).setPin(true)).join().getScan().getNextPage();
+    return read(range("", "").setLimit(3).setSnapshot(true)).join().getScan().getNextPage();
   }
 
   private ErrorCode pageError(ByteString page) {
-    return Failures.of(read(range("", "").setLimit(3).setPin(true).setPage(page))).getCode();
+    return Failures.of(read(range("", "").setLimit(3).setSnapshot(true).setPage(page))).getCode();
   }
 
   @Test

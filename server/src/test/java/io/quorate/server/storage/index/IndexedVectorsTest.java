@@ -369,7 +369,7 @@ class IndexedVectorsTest {
   @Test
   void aSearchThatReadsACorruptDocumentMapFallsBackToAScan() throws IOException {
     var random = new Random(7);
-    var request = search(randomVector(random, 64), false).toBuilder().setK(800).build();
+    var request = search(randomVector(random, 64), false).toBuilder().setLimit(800).build();
     try (var engine = open("state", 64)) {
       var documents = new ArrayList<Document>();
       for (var i = 0; i < 800; i++) {
@@ -577,7 +577,7 @@ class IndexedVectorsTest {
       try (var view = engine.view();
           var index = index(view)) {
         catchUp(index, view);
-        var request = search(moved, false).toBuilder().setK(1).build();
+        var request = search(moved, false).toBuilder().setLimit(1).build();
         var found = view.search(request, searchIndex(index), () -> {});
         assertFalse(found.getExact());
         assertEquals("second", found.getHits(0).getDocument().getId());
@@ -707,7 +707,7 @@ class IndexedVectorsTest {
     try (var engine = open("state", 64)) {
       put(engine, tightCluster(center, 250, random));
       IntStream.range(0, 4).forEach(i -> putFrom(engine, 400 * i, random));
-      var request = search(center, false).toBuilder().setK(100).setExplain(true).build();
+      var request = search(center, false).toBuilder().setLimit(100).setExplain(true).build();
       assertEquals(SEARCH_METHOD_GRAPH, mergeAndExplain(engine, request).getMethod());
       IntStream.range(4, 21).forEach(i -> putFrom(engine, 400 * i, random));
       try (var view = engine.view();
@@ -829,7 +829,7 @@ class IndexedVectorsTest {
   private static SearchDocuments search(float[] vector, boolean exact) {
     return SearchDocuments.newBuilder()
         .setCollection(NAME)
-        .setK(10)
+        .setLimit(10)
         .addAllVector(document("wanted", vector).getVectorList())
         .setExact(exact)
         .build();

@@ -67,8 +67,8 @@ class MultilingualSearchTest {
     put("ja", "パッケージを管理するツールです");
     assertEquals(List.of("zh"), ids(query("什么是分布式数据库")));
     assertEquals(List.of("ja"), ids(query("管理するツールは何ですか")));
-    assertEquals(List.of(), ids(query("什么是分布式数据库").setMatchAllTerms(true)));
-    assertEquals(List.of("zh"), ids(query("数据库").setMatchAllTerms(true)));
+    assertEquals(List.of(), ids(query("什么是分布式数据库").setAllTerms(true)));
+    assertEquals(List.of("zh"), ids(query("数据库").setAllTerms(true)));
   }
 
   @Test
@@ -173,8 +173,8 @@ class MultilingualSearchTest {
   void punctuationSeparatesWords() {
     put("a", "only raft here, dell'acqua, Ankara'da, max_batch_size ☕");
     assertFinds("a", "raft,paxos", "raft/paxos", "raft—paxos", "acqua", "Ankara", "batch", "☕");
-    assertEquals(List.of(), ids(query("raft/paxos").setMatchAllTerms(true)));
-    assertEquals(List.of("a"), ids(query("Raft's l'acqua").setMatchAllTerms(true)));
+    assertEquals(List.of(), ids(query("raft/paxos").setAllTerms(true)));
+    assertEquals(List.of("a"), ids(query("Raft's l'acqua").setAllTerms(true)));
   }
 
   @Test
@@ -245,7 +245,7 @@ class MultilingualSearchTest {
   }
 
   private static SearchDocuments.Builder query(String text) {
-    return SearchDocuments.newBuilder().setCollection(COLLECTION).setK(10).setText(text);
+    return SearchDocuments.newBuilder().setCollection(COLLECTION).setLimit(10).setText(text);
   }
 
   private List<Hit> hits(SearchDocuments.Builder query) {

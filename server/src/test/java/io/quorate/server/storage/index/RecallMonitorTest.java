@@ -79,7 +79,7 @@ class RecallMonitorTest {
     create("c", 400, i -> i % 130);
     var expected = new double[60];
     for (var i = 0; i < expected.length; i++) {
-      var request = request("c").setK(1 + i % 12);
+      var request = request("c").setLimit(1 + i % 12);
       if (i % 2 == 0) {
         request.setFilter(parity(i / 2));
       }
@@ -119,7 +119,7 @@ class RecallMonitorTest {
     search(request("c").setExact(true), this::capture);
     search(request("c").setExplain(true), this::capture);
     // The index yields too few hits, so this search falls back to an exact scan.
-    search(request("c").setK(399), this::capture);
+    search(request("c").setLimit(399), this::capture);
     assertEquals(0, samples.size());
     search(request("c").setText("word"), this::capture);
     assertEquals(0.5, scanCaptured()[0], 0.2);
@@ -166,7 +166,7 @@ class RecallMonitorTest {
     // Each slice compares one vector, so the large collection takes at least 50 seconds.
     try (var monitor = monitor(new Timing(Duration.ZERO, Duration.ofMillis(50), TIMEOUT))) {
       search(request("large"), offerTo(monitor));
-      search(request("small").setK(1), offerTo(monitor), hash -> true);
+      search(request("small").setLimit(1), offerTo(monitor), hash -> true);
       await().atMost(TIMEOUT).until(() -> !monitor.estimates().isEmpty());
       assertEquals(Set.of("small"), monitor.estimates().keySet());
       await().atMost(TIMEOUT).until(() -> engine.openViews() == 0);
@@ -176,7 +176,7 @@ class RecallMonitorTest {
   @Test
   void limitsTheNumberOfCollections() {
     create("c", 5, i -> i);
-    search(request("c").setK(1), this::capture, hash -> true);
+    search(request("c").setLimit(1), this::capture, hash -> true);
     try (var monitor = monitor(new Timing(FAST.slice(), TIMEOUT, TIMEOUT))) {
       for (var generation = 0; generation < RecallMonitor.MAX_COLLECTIONS; generation++) {
         monitor.offer(generation, targets.getFirst(), samples::getFirst);
@@ -241,7 +241,7 @@ class RecallMonitorTest {
   private SearchDocuments.Builder request(String collection) {
     return SearchDocuments.newBuilder()
         .setCollection(collection)
-        .setK(10)
+        .setLimit(10)
         .addVector(random.nextInt(100));
   }
 

@@ -31,7 +31,7 @@ class SearchCancellationTest {
   @ValueSource(booleans = {false, true})
   void stopsWithTheCallersException(boolean isText, @TempDir Path directory) {
     var options = Collection.newBuilder().setName("c");
-    var request = SearchDocuments.newBuilder().setCollection("c").setK(1);
+    var request = SearchDocuments.newBuilder().setCollection("c").setLimit(1);
     if (isText) {
       options.addTextFields("body");
       request.setText("word");

@@ -121,7 +121,7 @@ class SearchIndexesTest {
 
   private SearchResult search(SearchIndexes indexes, float x, float y) {
     var request =
-        SearchDocuments.newBuilder().setCollection(NAME).setK(10).addVector(x).addVector(y);
+        SearchDocuments.newBuilder().setCollection(NAME).setLimit(10).addVector(x).addVector(y);
     try (var view = engine.view()) {
       var result = view.search(request.build(), indexes.of(1), () -> {});
       assertEquals(10, result.getHitsCount());

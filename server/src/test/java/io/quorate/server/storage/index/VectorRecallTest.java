@@ -169,11 +169,11 @@ class VectorRecallTest {
           SearchDocuments.newBuilder()
               .setCollection(NAME)
               .addAllVector(point.floats())
-              .setK(K)
+              .setLimit(K)
               .setIdsOnly(true)
               .setExplain(true)
               .build();
-      var nearest = exactHits(view, request.toBuilder().setK(100 + K));
+      var nearest = exactHits(view, request.toBuilder().setLimit(100 + K));
       var numbers =
           nearest.stream().limit(100).map(hit -> Integer.parseInt(hit.getDocument().getId()));
       var found = new EnumMap<Excluded, Query>(Excluded.class);
