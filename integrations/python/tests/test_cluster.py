@@ -40,7 +40,7 @@ def test_keys_and_conditions(client: Client, name: str) -> None:
     assert failure.value.outcome is Outcome.NOT_APPLIED
     assert client.delete(name, if_version=2).deleted
     with pytest.raises(quorate.InvalidArgumentError):
-        client.put(name, "", ttl=0)
+        client.put(name, "", ttl=1, lease_id=1)
 
 
 def test_largest_value_of_control_characters(client: Client, name: str) -> None:
@@ -266,7 +266,7 @@ def test_search_settings_and_explanations(client: Client, name: str) -> None:
         hits = client.search(name, vector=[1, 0], limit=limit, explain=True, atomic=False)
         assert len(hits) == limit and hits.explanation
         assert (hits.explanation.method, hits.explanation.vectors_compared) == ("exact_scan", 4)
-    with pytest.raises(quorate.InvalidArgumentError, match="candidates must be"):
+    with pytest.raises(ValueError, match="candidates must be"):
         client.search(name, vector=[1, 0], candidates=10_001)
 
 
@@ -287,7 +287,7 @@ def test_search_offset_and_minimum_score(client: Client, name: str) -> None:
     for min_score, scores in (None, [1, 0, -1, -2]), (0, [1, 0]), (-1, [1, 0, -1]):
         hits = client.search(name, vector=[1], offset=1, min_score=min_score)
         assert [hit.score for hit in hits] == scores
-    with pytest.raises(quorate.InvalidArgumentError, match="offset must be 0 to 990"):
+    with pytest.raises(ValueError, match="offset must be from 0 to 990"):
         client.search(name, vector=[1], offset=991)
     with pytest.raises(ValueError, match="min_score must be a finite number"):
         client.search(name, vector=[1], min_score=float("nan"))

@@ -300,7 +300,7 @@ def test_sends_candidates(store: QuorateVectorStore) -> None:
     store.add_texts(["cat"], ids=["cat"])
     for kind in "similarity", "mmr":
         assert ids(store.search("cat", kind, candidates=50)) == ["cat"]
-        with pytest.raises(quorate.InvalidArgumentError, match="candidates must be"):
+        with pytest.raises(ValueError, match="candidates must be"):
             store.search("cat", kind, candidates=10_001)
 
 

@@ -371,7 +371,7 @@ def test_misuse_is_rejected_and_changes_nothing(store: QuorateVectorStore) -> No
 def test_sends_candidates(store: QuorateVectorStore, mode: str) -> None:
     store.add([node("cat")])
     assert [*search(store, "cat", mode=mode, query_str="cat", kwargs={"candidates": 50})] == ["cat"]
-    with pytest.raises(quorate.InvalidArgumentError, match="candidates must be"):
+    with pytest.raises(ValueError, match="candidates must be"):
         search(store, "cat", mode=mode, query_str="cat", kwargs={"candidates": 10_001})
 
 

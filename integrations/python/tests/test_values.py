@@ -3,8 +3,10 @@
 import array
 import base64
 import enum
+import inspect
 import json
 import logging
+import math
 import queue
 import struct
 import subprocess
@@ -22,7 +24,7 @@ import numpy
 import pandas
 import pytest
 
-from quorate import Client, Compare, Document, Op
+from quorate import Client, Compare, Document, Election, Lease, Op, Watch
 
 ID = "12345678-1234-5678-1234-567812345678"
 Color = enum.Enum("Color", ["RED"])
@@ -163,7 +165,7 @@ def test_sends_vectors_in_base64(client: Client, sent: Recorder, vector: Any) ->
         (lambda c: c.search("c", vector=[1e39]), "vector has .* 32-bit"),
         (lambda c: c.search("c", vector=numpy.ones(2, complex)), "vector must be .* complex"),
         (lambda c: c.search("c", vector=numpy.ones((1, 2))), r"\(dimension,\); found \(1, 2\)"),
-        (lambda c: c.search("c", text="a", limit=object()), '"limit" must be'),
+        (lambda c: c.search("c", text="a", limit=object()), "limit must be an integer"),
         (lambda c: list(c.query("c", limit="5")), "limit must be an integer"),
         (lambda c: c.count("c", ["ab"]), "filter must be a mapping"),
         (lambda c: c.count(None), "collection must be a string"),
@@ -172,7 +174,7 @@ def test_sends_vectors_in_base64(client: Client, sent: Recorder, vector: Any) ->
         (lambda c: c.get_document("c", 1.0), "document ID must be .* found float"),
         (lambda c: c.delete_documents("c", [True]), "document ID must be .* found bool"),
         (lambda c: c.delete_documents("c", b"ab"), "ids must be .* found bytes"),
-        (lambda c: c.lock("l", grace_period=6), "grace_period must be from 0 to half"),
+        (lambda c: c.lock("l", grace_period=6), "grace_period must be from 0 to 5 seconds"),
         (lambda c: c.election("l", grace_period=-1), "grace_period must be"),
         (lambda c: c.lock("l", on_lost=httpx.AsyncClient.aclose), "on_lost must not be"),
     ],
@@ -183,6 +185,48 @@ def test_rejects_an_argument_by_its_name(
     with pytest.raises((TypeError, ValueError), match=message):
         call(client)
     assert not sent.requests
+
+
+def numeric_parameters() -> Iterator[Any]:
+    """Yields each parameter of the public API that is a number."""
+    for owner in (Client, Compare, Op, Lease, Election, Watch):
+        for method, function in inspect.getmembers(owner, inspect.isroutine):
+            if method.startswith("_"):
+                continue
+            for name, parameter in inspect.signature(function).parameters.items():
+                if parameter.annotation in (int, float, int | None, float | None):
+                    yield pytest.param(owner, method, name, id=f"{owner.__name__}.{method}.{name}")
+
+
+@pytest.mark.parametrize(("owner", "method", "name"), list(numeric_parameters()))
+def test_rejects_extreme_numbers_before_sending(
+    client: Client, sent: Recorder, owner: type, method: str, name: str
+) -> None:
+    targets = {
+        Client: client,
+        Lease: client.grant_lease(9, keep_alive=False),
+        Election: client.election("e"),
+        Watch: client.watch("k"),
+    }
+    sent.requests.clear()
+    function = getattr(targets.get(owner, owner), method)
+    valid = {"document": Document("d"), "ttl": 9}
+    arguments = {
+        each.name: valid.get(each.name, "a")
+        for each in inspect.signature(function).parameters.values()
+        if each.default is each.empty or each.name == "key"
+    }
+    extremes = [10**400, -(10**400), math.inf, math.nan, True, "1"]
+    for value in extremes if name in ("min_score", "text_weight") else [*extremes, -1, 2**63]:
+        with pytest.raises((TypeError, ValueError), match=f"^{name} must be "):
+            if inspect.isgenerator(result := function(**arguments | {name: value})):
+                next(result)
+    assert not sent.requests
+
+
+def test_does_not_send_an_access_token_as_a_consistency_token(client: Client) -> None:
+    with pytest.raises(ValueError, match="token must be a consistency token"):
+        client.with_options(token="qt_secret")
 
 
 def test_converts_options(client: Any, sent: Recorder) -> None:

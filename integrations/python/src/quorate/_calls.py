@@ -9,7 +9,7 @@ from typing import ClassVar, TypeVar
 
 from ._json import options
 from ._transport import Json, Kind, Request, Transport
-from ._values import string, wrong_type
+from ._values import seconds, string, wrong_type
 from .errors import Outcome, QuorateError
 
 T = TypeVar("T")
@@ -33,8 +33,7 @@ class Calls:
     """Whether the caller is a thread of the blocking client instead of a task."""
 
     def __post_init__(self) -> None:
-        if not 0 < self.timeout <= _MAX_TIMEOUT:
-            raise ValueError(f"timeout must be above 0 and at most {_MAX_TIMEOUT} seconds")
+        seconds("timeout", self.timeout, 0.001, _MAX_TIMEOUT)
         # This token is sent in the URL, which proxies log.
         if self.token is not None and string("token", self.token).startswith("qt_"):
             raise ValueError("token must be a consistency token; pass an access token to Client")

@@ -24,6 +24,7 @@ from ._values import (
     integer,
     is_frame,
     json_object,
+    optional_integer,
     string,
     strings,
     wrong_type,
@@ -45,6 +46,8 @@ Filter = Mapping[str, Any]
 """A filter in the form of the documents guide, such as {"year": {"$gte": 2020}}."""
 
 _PAGE_SIZE = 100
+_MAX_HITS = 1000
+_MAX_CANDIDATES = 10_000
 
 # The embedder must process all texts of a request within its timeout.
 _TEXTS_PER_BATCH = 64
@@ -81,13 +84,13 @@ class DocumentMethods:
             quantization: Whether the vector index may compress vectors. The default is "auto".
         """
         body = {
-            "dimension": dimension or None,
+            "dimension": integer("dimension", dimension, 0, 4096) or None,
             "metric": metric,
             "indexes": strings("indexes", indexes),
             "text_fields": strings("text_fields", text_fields),
             "language": language,
             "embedder": embedder and asdict(embedder),
-            "candidates": candidates,
+            "candidates": optional_integer("candidates", candidates, 0, _MAX_CANDIDATES),
             "quantization": quantization,
         }
         return await self._calls.write(CollectionInfo._from_json, "PUT", _path(name), body=body)
@@ -113,7 +116,7 @@ class DocumentMethods:
             "add_indexes": strings("add_indexes", add_indexes),
             "drop_indexes": strings("drop_indexes", drop_indexes),
             "embedder": {} if remove_embedder else embedder and asdict(embedder),
-            "candidates": candidates,
+            "candidates": optional_integer("candidates", candidates, 0, _MAX_CANDIDATES),
             "quantization": quantization,
         }
         return await self._calls.write(CollectionInfo._from_json, "PATCH", _path(name), body=body)
@@ -240,7 +243,7 @@ class DocumentMethods:
 
     async def replace(self, collection: str, document: Document, if_revision: int) -> WriteResult:
         """Replaces a document that has the given revision, or raises `PreconditionFailedError`."""
-        body = Document._to_json(document) | {"if_revision": decimal(if_revision)}
+        body = Document._to_json(document) | {"if_revision": decimal("if_revision", if_revision)}
         path, query = f"{_path(collection)}/document", {"id": body.pop("id")}
         return await self._calls.write(_written, "PUT", path, query, body, slow="text" in body)
 
@@ -317,7 +320,7 @@ class DocumentMethods:
         body = {
             "set": json_object("set", {} if set is None else set),
             "unset": strings("unset", unset),
-            "if_revision": decimal(if_revision),
+            "if_revision": decimal("if_revision", if_revision),
         }
         path = f"{_path(collection)}/document"
         return await self._calls.write(_written, "PATCH", path, {"id": document_id(id)}, body)
@@ -388,7 +391,7 @@ class DocumentMethods:
             "descending": descending,
             **_vectors(vectors),
         }
-        limit = None if limit is None else integer("limit", limit)
+        limit = optional_integer("limit", limit)
         while limit is None or limit > 0:
             body["limit"] = min(limit or _PAGE_SIZE, _PAGE_SIZE)
             page = await self._calls.read(path, body=body, slow=True)
@@ -416,9 +419,7 @@ class DocumentMethods:
         limit: int | None = None,
     ) -> QueryExplanation:
         """Runs `query` for its first page of up to 100 documents, and returns how it was found."""
-        limit = _PAGE_SIZE if limit is None else min(integer("limit", limit), _PAGE_SIZE)
-        if limit < 1:
-            raise ValueError(f"limit must be at least 1; found {limit}")
+        limit = _PAGE_SIZE if limit is None else min(integer("limit", limit, 1), _PAGE_SIZE)
         body = _filter(filter) | {"order_by": order_by, "descending": descending, "limit": limit}
         return await self._explain(f"{_path(collection)}/query", body)
 
@@ -473,12 +474,12 @@ class DocumentMethods:
             "query": query,
             "vector_base64": None if vector is None else encode_vector("vector", vector),
             "text": text,
-            "text_weight": text_weight,
-            "limit": limit,
-            "offset": integer("offset", offset) or None,
+            "text_weight": finite("text_weight", text_weight),
+            "limit": integer("limit", limit, 1, _MAX_HITS),
+            "offset": integer("offset", offset, 0, _MAX_HITS - limit) or None,
             "min_score": None if min_score is None else finite("min_score", min_score),
             "exact": exact,
-            "candidates": candidates,
+            "candidates": optional_integer("candidates", candidates, 0, _MAX_CANDIDATES),
             "explain": explain or None,
             **_vectors(vectors),
         }

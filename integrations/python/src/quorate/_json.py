@@ -3,11 +3,10 @@
 import base64
 import contextlib
 import math
-from numbers import Real
 from typing import Any
 
 from ._transport import Json
-from ._values import json_value, wrong_type
+from ._values import integer, json_value, seconds, wrong_type
 
 # JSON needs six bytes for a control character, so longer text could exceed the limit of a request.
 _MAX_TEXT_BYTES = 1 << 20
@@ -46,18 +45,23 @@ def decode_key(fields: Json) -> str:
     return decode(fields, "key").decode(errors="surrogateescape")
 
 
-def millis(seconds: float | None) -> int | None:
-    """Converts a duration, rounding up so that a positive one never becomes zero."""
-    if seconds is None:
-        return None
-    if not isinstance(seconds, Real | float):
-        raise wrong_type("ttl", "a number of seconds", seconds)
-    return math.ceil(round(float(seconds) * 1000, 6))
+def millis(duration: float) -> int:
+    """Converts seconds, rounding up so that a positive duration never becomes zero."""
+    return math.ceil(round(duration * 1000, 6))
 
 
-def decimal(number: int | None) -> str | None:
+def key_ttl(ttl: float | None) -> int | None:
+    """Converts the time to live of a key to milliseconds."""
+    return None if ttl is None else millis(seconds("ttl", ttl, 0.001))
+
+
+def lease_ttl(ttl: float) -> float:
+    return seconds("ttl", ttl, 1, 31 * 86_400)
+
+
+def decimal(name: str, number: int | None, low: int = 0) -> str | None:
     """Formats a revision or a lease ID."""
-    return None if number is None else str(number)
+    return None if number is None else str(integer(name, number, low))
 
 
 def optional_int(value: Any) -> int | None:

@@ -4,9 +4,9 @@ import base64
 from collections.abc import AsyncIterator, Iterable
 
 from ._calls import Calls, deletion
-from ._json import decimal, decode, encode, key_range, millis, receipt, to_bytes
+from ._json import decimal, decode, encode, key_range, key_ttl, receipt, to_bytes
 from ._transport import Json
-from ._values import integer
+from ._values import optional_integer
 from .errors import NotFoundError
 from .models import DeleteResult, KeyValue, OpResult, PutResult, TransactionResult
 from .transactions import Compare, Op
@@ -31,7 +31,7 @@ class KeyMethods:
             CursorExpiredError: The state at that revision is not retained, or was rolled back.
             FutureRevisionError: The revision is higher than the current one.
         """
-        query = encode("key", key) | {"at_revision": decimal(at_revision)}
+        query = encode("key", key) | {"at_revision": decimal("at_revision", at_revision, 1)}
         try:
             return KeyValue._from_json(await self._calls.read("/v1/key", query))
         except NotFoundError as error:
@@ -79,10 +79,10 @@ class KeyMethods:
         """
         body = {
             **encode("value", value),
-            "ttl_ms": millis(ttl),
-            "lease_id": decimal(lease_id),
-            "if_revision": decimal(if_revision),
-            "if_version": if_version,
+            "ttl_ms": key_ttl(ttl),
+            "lease_id": decimal("lease_id", lease_id, 1),
+            "if_revision": decimal("if_revision", if_revision),
+            "if_version": optional_integer("if_version", if_version),
             "if_absent": if_absent or None,
             "return_previous": return_previous or None,
         }
@@ -99,8 +99,8 @@ class KeyMethods:
         """Deletes a key if it exists. The options are those of `put`."""
         query = {
             **encode("key", key),
-            "if_revision": if_revision,
-            "if_version": if_version,
+            "if_revision": decimal("if_revision", if_revision),
+            "if_version": optional_integer("if_version", if_version),
             "return_previous": return_previous or None,
         }
         return await self._calls.write(_delete_result, "DELETE", "/v1/key", query)
@@ -143,10 +143,9 @@ class KeyMethods:
         """
         query = key_range(prefix, start, end)
         query |= {"keys_only": keys_only or None, "snapshot": snapshot or None}
-        query |= {"descending": descending or None, "at_revision": decimal(at_revision)}
-        limit = None if limit is None else integer("limit", limit)
-        if limit is not None and limit < 0:
-            raise ValueError(f"limit must not be negative; found {limit}")
+        query["descending"] = descending or None
+        query["at_revision"] = decimal("at_revision", at_revision, 1)
+        limit = optional_integer("limit", limit)
         while limit is None or limit > 0:
             query["limit"] = min(limit or _PAGE_SIZE, _PAGE_SIZE)
             page = await self._calls.read("/v1/keys", query)
@@ -175,7 +174,7 @@ class KeyMethods:
         """
         query = key_range(prefix, start, end)
         query |= {"count_only": True, "snapshot": True, "limit": _COUNT_PAGE_SIZE}
-        query["at_revision"] = decimal(at_revision)
+        query["at_revision"] = decimal("at_revision", at_revision, 1)
         total = 0
         while True:
             page = await self._calls.read("/v1/keys", query, slow=True)

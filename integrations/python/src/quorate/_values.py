@@ -13,7 +13,7 @@ from decimal import Decimal
 from enum import Enum
 from itertools import compress
 from numbers import Integral, Real
-from typing import Any, Protocol
+from typing import Any, Protocol, cast
 from uuid import UUID
 
 DocumentId = str | int | UUID
@@ -21,6 +21,8 @@ DocumentId = str | int | UUID
 
 # Stops the recursion into a value that contains itself. The server's limits are lower.
 MAX_DEPTH = 32
+# Ten years, which is the longest time to live of a key.
+_MAX_SECONDS = 3653 * 86_400
 _BINARY = (bytes, bytearray, memoryview)
 
 
@@ -72,16 +74,36 @@ def strings(name: str, values: Iterable[str]) -> list[str]:
     return [string(f"each of {name}", value) for value in values]
 
 
-def integer(name: str, value: object) -> int:
+def integer(name: str, value: object, low: int = 0, high: int = 2**63 - 1) -> int:
+    """Checks an integer against an inclusive range."""
     if isinstance(value, bool) or not isinstance(value, Integral):
         raise wrong_type(name, "an integer", value)
+    if not low <= int(value) <= high:
+        raise ValueError(f"{name} must be from {low} to {high}; found {value}")
     return int(value)
+
+
+def optional_integer(name: str, value: object, low: int = 0, high: int = 2**63 - 1) -> int | None:
+    return None if value is None else integer(name, value, low, high)
+
+
+def seconds(name: str, value: Any, low: float = 0, high: float = _MAX_SECONDS) -> float:
+    """Checks a duration against an inclusive range, which NaN is never in."""
+    if isinstance(value, bool) or not isinstance(value, Real | float):
+        raise wrong_type(name, "a number of seconds", value)
+    if not low <= cast(float, value) <= high:
+        raise ValueError(f"{name} must be from {low:.10g} to {high:.10g} seconds; found {value}")
+    return float(value)
+
+
+def optional_seconds(name: str, value: object) -> float | None:
+    return None if value is None else seconds(name, value)
 
 
 def finite(name: str, value: object) -> float:
     if isinstance(value, bool) or not isinstance(value, Real):
         raise wrong_type(name, "a number", value)
-    if not math.isfinite(value):
+    if not abs(cast(float, value)) <= sys.float_info.max:
         raise ValueError(f"{name} must be a finite number; found {value}")
     return float(value)
 

@@ -13,10 +13,10 @@ import httpx
 from ._calls import Calls
 from ._credentials import FilePath, load_tls, load_token
 from ._documents import DocumentMethods
-from ._json import encode
+from ._json import decimal, encode
 from ._keys import KeyMethods
 from ._transport import Kind, Request, Transport, without_none
-from ._values import json_object
+from ._values import integer, json_object
 from .errors import NotFoundError
 from .leases import AsyncLease, LossCallback
 from .locks import AsyncElection, AsyncLock
@@ -161,8 +161,9 @@ class AsyncClient(KeyMethods, DocumentMethods):
         target |= without_none({"collection": collection})
         if len(target) != 1:
             raise ValueError("specify exactly one of key, prefix and collection")
+        revision = decimal("start_revision", start_revision, 1)
         start = without_none(
-            {"snapshot": snapshot or None, "start_revision": start_revision, "after": after}
+            {"snapshot": snapshot or None, "start_revision": revision, "after": after}
         )
         if len(start) > 1:
             raise ValueError("specify at most one of snapshot, start_revision and after")
@@ -189,13 +190,13 @@ class AsyncClient(KeyMethods, DocumentMethods):
     async def get_lease(self, lease_id: int) -> LeaseInfo | None:
         """Returns the state of a lease without renewing it, or None if it does not exist."""
         try:
-            return LeaseInfo._from_json(await self._calls.read(f"/v1/leases/{lease_id:d}"))
+            return LeaseInfo._from_json(await self._calls.read(_lease_path(lease_id)))
         except NotFoundError:
             return None
 
     async def revoke_lease(self, lease_id: int) -> None:
         """Deletes a lease and its keys. Raises `NotFoundError` if it does not exist."""
-        await self._calls.write(dict, "DELETE", f"/v1/leases/{lease_id:d}")
+        await self._calls.write(dict, "DELETE", _lease_path(lease_id))
 
     def lock(
         self,
@@ -253,3 +254,7 @@ class AsyncClient(KeyMethods, DocumentMethods):
 
     async def _report(self, path: str) -> dict[str, Any]:
         return await self._calls.send(Request(Kind.READ, "GET", path, self._calls.timeout))
+
+
+def _lease_path(lease_id: int) -> str:
+    return f"/v1/leases/{integer('lease_id', lease_id, 1)}"

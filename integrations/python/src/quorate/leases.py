@@ -10,8 +10,9 @@ from dataclasses import replace
 from typing import Self
 
 from ._calls import Calls, later_step
-from ._json import millis
+from ._json import lease_ttl, millis
 from ._transport import Kind, Request
+from ._values import optional_seconds
 from .errors import NotFoundError, QuorateError
 from .models import LeaseInfo
 
@@ -53,7 +54,7 @@ class AsyncLease:
     ) -> Self:
         sent = time.monotonic()
         info = await calls.write(
-            LeaseInfo._from_json, "POST", "/v1/leases", body={"ttl_ms": millis(ttl)}
+            LeaseInfo._from_json, "POST", "/v1/leases", body={"ttl_ms": millis(lease_ttl(ttl))}
         )
         lease = cls(calls, info, sent, grace_period)
         if lease.remaining < lease._validity / 2 or calls.idempotency_key is not None:
@@ -87,7 +88,7 @@ class AsyncLease:
         Returns None if `timeout` seconds pass or the lease is revoked through this object.
         """
         with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(timeout):
+            async with asyncio.timeout(optional_seconds("timeout", timeout)):
                 await self._ended.wait()
         return self._loss
 

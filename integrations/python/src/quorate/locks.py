@@ -9,9 +9,10 @@ from collections.abc import AsyncGenerator, AsyncIterator
 from typing import Self
 
 from ._calls import Calls
-from ._json import decimal, encode, millis
+from ._json import decimal, encode, lease_ttl, millis
 from ._keys import KeyMethods
 from ._transport import Kind, Request
+from ._values import optional_seconds, seconds
 from .errors import (
     ConcernNotMetError,
     CursorExpiredError,
@@ -55,17 +56,15 @@ class AsyncLock:
         value: str | bytes,
         on_lost: LossCallback | None,
     ) -> None:
-        if grace_period is not None and not 0 <= grace_period <= ttl / 2:
-            raise ValueError(
-                f"grace_period must be from 0 to half of the ttl of {ttl}; found {grace_period}"
-            )
+        ttl = lease_ttl(ttl)
+        grace_period = ttl / 5 if grace_period is None else grace_period
         # A replaced primary does not know that its successor has granted a lock to the lease.
         self._calls = Calls(calls.transport, calls.timeout, "linearizable", "majority")
         self._keys = KeyMethods(self._calls)
         self._name = name
         self._key = f"{name}/.lock"
         self._ttl = ttl
-        self._grace_period = ttl / 5 if grace_period is None else grace_period
+        self._grace_period = seconds("grace_period", grace_period, 0, ttl / 2)
         self._value = value
         self._on_lost = on_lost
         self._lease: AsyncLease | None = None
@@ -99,7 +98,7 @@ class AsyncLock:
             raise RuntimeError(f"lock {self._name} is not reentrant; release it first")
         self._busy = True
         try:
-            self._lease = await self._wait(math.inf if wait is None else wait)
+            self._lease = await self._wait(math.inf if wait is None else seconds("wait", wait))
         finally:
             self._busy = self._lease is not None
         if self._lease is None:
@@ -139,6 +138,7 @@ class AsyncLock:
 
         Returns None if `timeout` seconds pass or the lock is released.
         """
+        timeout = optional_seconds("timeout", timeout)
         return None if self._lease is None else await self._lease.wait_lost(timeout)
 
     async def holder(self) -> Holder | None:
@@ -210,7 +210,7 @@ class AsyncLock:
 
     async def _request(self, lease: AsyncLease, wait: float) -> int:
         """Asks for the lock, and returns the fencing token, or 0 if another lease holds it."""
-        body = {"lease_id": decimal(lease.id), "wait_ms": millis(wait)}
+        body = {"lease_id": decimal("lease_id", lease.id), "wait_ms": millis(wait)}
         body |= encode("value", self._value)
         query = {"name": self._name}
         reply = await self._calls.send(

@@ -4,9 +4,17 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any, Literal, Self
 
-from ._json import decimal, encode, key_range, millis, options
+from ._json import decimal, encode, key_range, key_ttl, options
 from ._transport import Json, without_none
-from ._values import DocumentId, document_ids, json_object, string, strings
+from ._values import (
+    DocumentId,
+    document_ids,
+    integer,
+    json_object,
+    optional_integer,
+    string,
+    strings,
+)
 from .models import Document
 
 Relation = Literal["=", "!=", "<", ">"]
@@ -25,17 +33,17 @@ class Compare:
     @classmethod
     def revision(cls, key: str | bytes, revision: int, relation: Relation = "=") -> Self:
         """Compares the revision of the key's last write."""
-        return cls._of(key, relation, {"revision": decimal(revision)})
+        return cls._of(key, relation, {"revision": decimal("revision", revision)})
 
     @classmethod
     def create_revision(cls, key: str | bytes, revision: int, relation: Relation = "=") -> Self:
         """Compares the revision of the write that created the key."""
-        return cls._of(key, relation, {"create_revision": decimal(revision)})
+        return cls._of(key, relation, {"create_revision": decimal("revision", revision)})
 
     @classmethod
     def version(cls, key: str | bytes, version: int, relation: Relation = "=") -> Self:
         """Compares the key's version, which starts again at 1 if the key is recreated."""
-        return cls._of(key, relation, {"version": version})
+        return cls._of(key, relation, {"version": integer("version", version)})
 
     @classmethod
     def value(cls, key: str | bytes, value: str | bytes, relation: Relation = "=") -> Self:
@@ -88,8 +96,8 @@ class Op:
         """Stores a value under a key."""
         rest = options(
             {
-                "ttl_ms": millis(ttl),
-                "lease_id": decimal(lease_id),
+                "ttl_ms": key_ttl(ttl),
+                "lease_id": decimal("lease_id", lease_id, 1),
                 "return_previous": return_previous,
             }
         )
@@ -112,6 +120,7 @@ class Op:
         descending: bool = False,
     ) -> Self:
         """Reads the keys that `scan` would return. If they are too many, the transaction fails."""
+        limit = optional_integer("limit", limit, 1, 2**31 - 1)
         rest = options({"limit": limit, "keys_only": keys_only, "descending": descending})
         return cls({"get_range": key_range(prefix, start, end) | without_none(rest)})
 

@@ -13,6 +13,7 @@ import httpx
 
 from ._calls import Calls
 from ._transport import Json, Kind, Request
+from ._values import optional_seconds
 from .errors import CallCanceledError, Outcome, QuorateError, UnauthenticatedError, UnavailableError
 from .models import Document, KeyValue, WatchEvent
 
@@ -57,6 +58,7 @@ class AsyncWatch:
 
     async def poll(self, timeout: float | None = None) -> WatchEvent | None:
         """Returns the next event, or None if `timeout` seconds pass or the watch is closed."""
+        timeout = optional_seconds("timeout", timeout)
         await self._stream.start()
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(timeout):

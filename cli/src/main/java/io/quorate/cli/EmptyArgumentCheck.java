@@ -13,9 +13,10 @@ import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.RunLast;
 
 /**
- * Rejects empty arguments before a command runs. An empty argument usually comes from an unset
- * shell variable. Without this check, an empty prefix would select all keys, and an empty directory
- * or endpoint would silently select the default.
+ * Rejects empty arguments and {@linkplain NumberArguments numbers that are out of range} before a
+ * command runs. An empty argument usually comes from an unset shell variable. Without this check,
+ * an empty prefix would select all keys, and an empty directory or endpoint would silently select
+ * the default.
  */
 public final class EmptyArgumentCheck implements IExecutionStrategy {
   /** Marks an option or parameter for which the empty string is a valid value. */
@@ -28,18 +29,20 @@ public final class EmptyArgumentCheck implements IExecutionStrategy {
   @Override
   public int execute(ParseResult parsed) {
     for (ParseResult command = parsed; command != null; command = command.subcommand())
-      rejectEmpty(command);
+      check(command);
     return next.execute(parsed);
   }
 
-  private static void rejectEmpty(ParseResult parsed) {
+  private static void check(ParseResult parsed) {
     for (var arg : parsed.matchedArgs()) {
+      var line = parsed.commandSpec().commandLine();
       if (arg.originalStringValues().contains("") && !isAllowed(arg)) {
-        throw new ParameterException(
-            parsed.commandSpec().commandLine(),
-            name(arg) + " must not be empty; check for an unset shell variable",
-            arg,
-            "");
+        var message = name(arg) + " must not be empty; check for an unset shell variable";
+        throw new ParameterException(line, message, arg, "");
+      }
+      for (var text : arg.stringValues()) {
+        var problem = NumberArguments.problem(arg, name(arg), text);
+        if (problem.isPresent()) throw new ParameterException(line, problem.get(), arg, text);
       }
     }
   }

@@ -78,8 +78,8 @@ final class FastCommandParser {
       }
       case "--timeout" -> {
         var first = timeout == null;
-        timeout = DurationConverter.parse(value).filter(Duration::isPositive).orElse(null);
-        yield first && timeout != null;
+        timeout = NumberArguments.parseDuration(value).filter(Duration::isPositive).orElse(null);
+        yield first && timeout != null && timeout.toMillis() <= NumberArguments.DAY_MS;
       }
       default -> false;
     };

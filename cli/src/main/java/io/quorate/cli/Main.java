@@ -94,7 +94,7 @@ public final class Main {
     SubcommandRegistry.addTo(line, args);
     listCommandsFirst(line);
     line.getHelpSectionMap().put(SECTION_KEY_COMMAND_LIST, SubcommandRegistry::commandList);
-    return IntegerConverters.addTo(line)
+    return NumberArguments.addConverters(line)
         .setCaseInsensitiveEnumValuesAllowed(true)
         // Treat an argument such as @home as a value, not as the name of an argument file.
         .setExpandAtFiles(false)

@@ -5,6 +5,7 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateClientBuilder;
 import io.quorate.harness.local.ClusterFile;
 import io.quorate.harness.local.LocalCluster;
+import io.quorate.server.api.InRange;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -99,11 +100,11 @@ public final class QuorateCommand extends CommandGroup {
   @Option(
       names = "--timeout",
       scope = ScopeType.INHERIT,
-      converter = DurationConverter.class,
       paramLabel = "DURATION",
       description =
           "Timeout for each request, including retries, such as 500ms or 1m (default: 5s, unless"
               + " the command's description states another).")
+  @InRange(max = NumberArguments.DAY_MS)
   private @Nullable Duration timeout;
 
   @Option(

@@ -185,9 +185,9 @@ class MainTest {
   @ParameterizedTest
   @CsvSource({
     "up --nodes many, is not an integer",
-    "up --nodes 99999999999, is too large; the maximum is 2147483647",
-    "up --nodes -99999999999, is too small; the minimum is -2147483648",
-    "kv put k v --if-version 99999999999999999999, the maximum is 9223372036854775807",
+    "up --nodes 99999999999, --nodes must be from 1 to 31; found 99999999999",
+    "up --nodes -99999999999, --nodes must be from 1 to 31; found -99999999999",
+    "kv put k v --if-version 99999999999999999999, from 0 to 9223372036854775807",
   })
   void invalidNumberErrorsIncludeTheBounds(String line, String message) {
     var result = CliResult.of(line.split(" ", -1));

@@ -6,6 +6,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
 import java.io.IOException;
+import java.util.function.ObjLongConsumer;
 
 /**
  * Estimates how much heap a protobuf message will need, without decoding it. The encoded size is a
@@ -38,10 +39,19 @@ public final class DecodedSizeEstimator {
    * @throws IOException if the input is malformed
    */
   public static long objects(Descriptor type, CodedInputStream in) throws IOException {
-    return objects(type, in, 0);
+    return objects(type, in, (_, _) -> {});
   }
 
-  private static long objects(Descriptor type, CodedInputStream in, int depth) throws IOException {
+  /** Also passes each integer, boolean and enum value to a visitor, unless it is packed. */
+  public static long objects(
+      Descriptor type, CodedInputStream in, ObjLongConsumer<FieldDescriptor> varints)
+      throws IOException {
+    return objects(type, in, varints, 0);
+  }
+
+  private static long objects(
+      Descriptor type, CodedInputStream in, ObjLongConsumer<FieldDescriptor> varints, int depth)
+      throws IOException {
     if (depth > MAX_DEPTH) {
       throw new InvalidProtocolBufferException(
           "messages are nested more than " + MAX_DEPTH + " levels deep");
@@ -61,8 +71,10 @@ public final class DecodedSizeEstimator {
         objects += OBJECTS_PER_UNKNOWN_FIELD;
       } else if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
         int outer = in.pushLimit(in.readRawVarint32());
-        objects += objects(field.getMessageType(), in, depth + 1);
+        objects += objects(field.getMessageType(), in, varints, depth + 1);
         in.popLimit(outer);
+      } else if (wireType == WireFormat.WIRETYPE_VARINT) {
+        varints.accept(field, in.readRawVarint64());
       } else {
         in.skipField(tag);
         objects += delimited ? 1 : 0;

@@ -96,11 +96,7 @@ public final class DocumentValidator {
   /** Validates the definition of a collection, and drops the fields that the server assigns. */
   public static Collection normalize(Collection collection) {
     checkCollectionName(collection.getName());
-    if (collection.getDimension() < 0 || collection.getDimension() > Limits.DIMENSION) {
-      throw new InvalidCommandException(
-          "vector dimension must be 1 to %s, or 0 for a collection without vectors; found %s"
-              .formatted(Limits.DIMENSION, Integer.toUnsignedString(collection.getDimension())));
-    }
+    Limits.check("dimension", collection.getDimension(), 0, Limits.DIMENSION);
     if (collection.getMetric() == DistanceMetric.UNRECOGNIZED) {
       throw new InvalidCommandException(
           "metric " + collection.getMetricValue() + " is not supported by this version");
@@ -137,11 +133,7 @@ public final class DocumentValidator {
 
   /** Validates the number of candidates of a search or a collection. */
   public static void checkCandidates(int candidates) {
-    if (candidates < 0 || candidates > Limits.CANDIDATES) {
-      throw new InvalidCommandException(
-          "candidates must be 1 to %s, or 0 for the default; found %s"
-              .formatted(Limits.CANDIDATES, candidates));
-    }
+    Limits.check("candidates", candidates, 0, Limits.CANDIDATES);
   }
 
   static void checkQuantization(int quantization) {

@@ -130,4 +130,16 @@ public final class Limits {
   public static final int AUTH_POLICY_BYTES = 3 * 1024 * 1024;
 
   private Limits() {}
+
+  /** Throws {@link InvalidCommandException} unless a field is within an inclusive range. */
+  public static void check(String name, long value, long min, long max) {
+    if (value < min || value > max) {
+      throw new InvalidCommandException(outOfRange(name, min, max, value));
+    }
+  }
+
+  /** Returns the message with which every interface rejects a duration, a size or a count. */
+  public static String outOfRange(String name, Object min, Object max, Object found) {
+    return name + " must be from " + min + " to " + max + "; found " + found;
+  }
 }

@@ -193,10 +193,8 @@ public final class OperationValidator {
     checkKey(put.getKey());
     checkValue(put.getValue());
     check(put.getPrecondition());
-    if (put.hasTtlMs() && (put.getTtlMs() < 1 || put.getTtlMs() > Limits.KEY_TTL_MAX_MS)) {
-      throw new InvalidCommandException(
-          "time to live must be 1 ms to 10 years; found %s ms"
-              .formatted(Long.toUnsignedString(put.getTtlMs())));
+    if (put.hasTtlMs()) {
+      Limits.check("ttl_ms", put.getTtlMs(), 1, Limits.KEY_TTL_MAX_MS);
     }
     if (put.hasTtlMs() && put.getLeaseId() != 0) {
       throw new InvalidCommandException("a key can have a time to live or a lease, but not both");
@@ -216,12 +214,10 @@ public final class OperationValidator {
       throw new InvalidCommandException(
           "order " + range.getOrderValue() + " is not supported by this version");
     }
-    if (range.getMinRevision() < 0
-        || range.getMaxRevision() < 0
-        || range.getMinCreateRevision() < 0
-        || range.getMaxCreateRevision() < 0) {
-      throw new InvalidCommandException("the revision filters of a range must be 0 to 2^63 - 1");
-    }
+    checkNotNegative("min_revision", range.getMinRevision());
+    checkNotNegative("max_revision", range.getMaxRevision());
+    checkNotNegative("min_create_revision", range.getMinCreateRevision());
+    checkNotNegative("max_create_revision", range.getMaxCreateRevision());
   }
 
   /** The bound directly after a key is one byte longer than that key. */
@@ -230,10 +226,8 @@ public final class OperationValidator {
     checkSize("range end", end, Limits.KEY_BYTES + 1);
   }
 
-  private static void checkId(String name, long id) {
-    if (id < 0) {
-      throw new InvalidCommandException(name + " ID must be positive; found " + id);
-    }
+  private static void checkNotNegative(String name, long value) {
+    Limits.check(name, value, 0, Long.MAX_VALUE);
   }
 
   private DeleteRange normalize(DeleteRange range) {
@@ -241,10 +235,7 @@ public final class OperationValidator {
       throw new InvalidCommandException("a complete range delete cannot have a limit");
     }
     int limit = range.getLimit() == 0 ? Limits.KEYS_PER_CHUNK : range.getLimit();
-    if (limit < 1 || limit > Limits.KEYS_PER_CHUNK) {
-      throw new InvalidCommandException(
-          "delete-range limit must be 1 to " + Limits.KEYS_PER_CHUNK + "; found " + limit);
-    }
+    Limits.check("limit", limit, 1, Limits.KEYS_PER_CHUNK);
     checkBounds(range.getStart(), range.getEnd());
     Bytes start = Bytes.copyOf(range.getStart());
     Bytes end = Bytes.copyOf(range.getEnd());
@@ -359,10 +350,7 @@ public final class OperationValidator {
       checkKey(compare.getKey());
     }
     checkValue(compare.getValue());
-    if (number < 0) {
-      throw new InvalidCommandException(
-          "cannot compare with " + number + "; versions and revisions are never negative");
-    }
+    checkNotNegative("the operand of a comparison", number);
   }
 
   private static void check(Replay replay) {
@@ -398,16 +386,12 @@ public final class OperationValidator {
   }
 
   private static void check(LeaseGrant grant) {
-    checkId("lease", grant.getLeaseId());
-    if (grant.getTtlMs() < Limits.LEASE_TTL_MIN_MS || grant.getTtlMs() > Limits.LEASE_TTL_MAX_MS) {
-      throw new InvalidCommandException(
-          "lease TTL must be %s to %s ms; found %s"
-              .formatted(Limits.LEASE_TTL_MIN_MS, Limits.LEASE_TTL_MAX_MS, grant.getTtlMs()));
-    }
+    checkNotNegative("lease_id", grant.getLeaseId());
+    Limits.check("ttl_ms", grant.getTtlMs(), Limits.LEASE_TTL_MIN_MS, Limits.LEASE_TTL_MAX_MS);
   }
 
   private static void check(OpenSession open) {
-    checkId("session", open.getSessionId());
+    checkNotNegative("session_id", open.getSessionId());
     if (open.getClient().length() > Limits.CLIENT_NAME_BYTES) {
       throw new TooLargeException(
           "client name has %s characters, but the limit is %s"

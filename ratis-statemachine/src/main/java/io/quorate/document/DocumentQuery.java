@@ -264,12 +264,9 @@ public final class DocumentQuery {
   }
 
   static int limit(int requested, int defaultLimit) {
-    if (requested < 0 || requested > Limits.DOCUMENTS) {
-      throw new InvalidCommandException(
-          "limit must be at most %s documents; found %s"
-              .formatted(Limits.DOCUMENTS, Integer.toUnsignedString(requested)));
-    }
-    return requested == 0 ? defaultLimit : requested;
+    int limit = requested == 0 ? defaultLimit : requested;
+    Limits.check("limit", limit, 1, Limits.DOCUMENTS);
+    return limit;
   }
 
   /**

@@ -42,27 +42,15 @@ public final class DocumentSearch {
   private final QueryContext context;
 
   private DocumentSearch(StateReader state, SearchDocuments request, Runnable pause) {
-    if (request.getLimit() < 1 || request.getLimit() > Limits.DOCUMENTS) {
-      throw new InvalidCommandException(
-          "k must be 1 to %s; found %s"
-              .formatted(Limits.DOCUMENTS, Integer.toUnsignedString(request.getLimit())));
-    }
-    if (Integer.toUnsignedLong(request.getOffset()) + request.getLimit() > Limits.DOCUMENTS) {
-      throw new InvalidCommandException(
-          "offset must be 0 to %s, because a search ranks at most %s hits and this one requests %s; found %s"
-              .formatted(
-                  Limits.DOCUMENTS - request.getLimit(),
-                  Limits.DOCUMENTS,
-                  request.getLimit(),
-                  request.getOffset()));
-    }
+    Limits.check("limit", request.getLimit(), 1, Limits.DOCUMENTS);
+    Limits.check("offset", request.getOffset(), 0, Limits.DOCUMENTS - request.getLimit());
     if (!Double.isFinite(request.getMinScore())) {
       throw new InvalidCommandException(
-          "the minimum score must be a finite number; found " + request.getMinScore());
+          "min_score must be a finite number; found " + request.getMinScore());
     }
     if (!(request.getTextWeight() >= 0 && request.getTextWeight() <= 1_000)) {
       throw new InvalidCommandException(
-          "text weight must be 0 to 1000; found " + request.getTextWeight());
+          Limits.outOfRange("text_weight", 0, 1_000, request.getTextWeight()));
     }
     DocumentValidator.checkCandidates(request.getCandidates());
     this.state = state;
@@ -72,7 +60,7 @@ public final class DocumentSearch {
   }
 
   /**
-   * Returns the {@code k} best documents that match the request's filter, after skipping {@code
+   * Returns the {@code limit} best documents that match the request's filter, after skipping {@code
    * offset} of them, and without those that score below the minimum.
    *
    * @param pause a callback that is invoked periodically and may throw to cancel the search

@@ -44,7 +44,7 @@ class OperationValidatorTest {
     }
     tooLarge("put { key: 'k' value: 'v" + LARGEST_VALUE + "' }", "value has");
     for (String ttl : List.of("0", HUGE, Long.toString(Limits.KEY_TTL_MAX_MS + 1))) {
-      invalid("put { key: 'k' ttl_ms: " + ttl + " }", "found " + ttl);
+      invalid("put { key: 'k' ttl_ms: " + ttl + " }", "found " + Long.parseUnsignedLong(ttl));
     }
     invalid("put { key: 'k' ttl_ms: 1 lease_id: 1 }", "not both");
     invalid("delete_range { limit: 1001 }", "limit");
@@ -112,7 +112,7 @@ class OperationValidatorTest {
     invalid("put { key: 'k' keep_lease: true ttl_ms: 1 }", "keeps the lease");
     invalid("delete_range { complete: true limit: 1 }", "cannot have a limit");
     invalid("get_range { order: 9 }", "order 9");
-    invalid("get_range { max_revision: " + HUGE + " }", "revision filters");
+    invalid("get_range { max_revision: " + HUGE + " }", "max_revision must be from 0");
     tooLarge("get_range { end: 'k" + LONG_KEY + "' }", "range end");
     tooLarge(comparing("version: 1 end: 'k" + LONG_KEY + "'"), "range end");
     invalid(
@@ -157,7 +157,7 @@ class OperationValidatorTest {
     invalid(comparing("key: 'k' exists: true relation: 9"), "relation 9");
     tooLarge(comparing("key: 'k' value: 'v" + LARGEST_VALUE + "'"), "value has");
     for (String target : List.of("version", "revision", "create_revision", "lease_id")) {
-      invalid(comparing("key: 'k' " + target + ": " + HUGE), "never negative");
+      invalid(comparing("key: 'k' " + target + ": " + HUGE), "must be from 0 to");
     }
     invalid(comparing("document { compare { key: 'd' version: 1 } }"), "collection name");
     String document = comparing("document { collection: 'c' compare { ? } }");
@@ -185,10 +185,12 @@ class OperationValidatorTest {
 
   @Test
   void rejectsInvalidOperationsOnLeasesAndSessions() {
-    invalid("lease_grant { ttl_ms: 999 }", "lease TTL");
-    invalid("lease_grant { ttl_ms: " + (Limits.LEASE_TTL_MAX_MS + 1) + " }", "lease TTL");
-    invalid("lease_grant { ttl_ms: 1000 lease_id: " + HUGE + " }", "lease ID");
-    invalid("open_session { session_id: " + HUGE + " }", "session ID");
+    invalid("lease_grant { ttl_ms: 999 }", "ttl_ms must be from 1000 to");
+    invalid(
+        "lease_grant { ttl_ms: " + (Limits.LEASE_TTL_MAX_MS + 1) + " }",
+        "ttl_ms must be from 1000 to");
+    invalid("lease_grant { ttl_ms: 1000 lease_id: " + HUGE + " }", "lease_id must be from 0");
+    invalid("open_session { session_id: " + HUGE + " }", "session_id must be from 0");
     tooLarge("open_session { client: '" + "c".repeat(257) + "' }", "client name");
     invalid("resolve { session_id: 1 }", "resolve requires");
     invalid("resolve { session_id: 1 sequence: " + HUGE + " }", "resolve requires");

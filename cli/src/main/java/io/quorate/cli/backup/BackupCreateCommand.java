@@ -62,7 +62,6 @@ final class BackupCreateCommand extends ClientCommand {
 
   @Override
   protected int run(QuorateClient client) throws Exception {
-    if (maxRate < 0) throw usage("--max-rate must not be negative; found " + maxRate);
     repository.checkOwner();
     var startedAt = System.nanoTime();
     var status = status(client);

@@ -4,6 +4,7 @@ import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
 import io.quorate.cli.output.PluralFormatter;
 import io.quorate.json.Json;
+import io.quorate.server.api.InRange;
 import io.quorate.server.backup.ProgressListener;
 import java.io.IOException;
 import picocli.CommandLine.Command;
@@ -26,6 +27,7 @@ final class BackupPruneCommand extends Subcommand {
       paramLabel = "N",
       required = true,
       description = "Number of backups to keep on the current timeline; at least 1.")
+  @InRange
   private int keep;
 
   @Option(
@@ -39,7 +41,6 @@ final class BackupPruneCommand extends Subcommand {
 
   @Override
   public Integer call() throws IOException {
-    if (keep < 1) throw usage("--keep must be at least 1; found " + keep);
     repository.checkOwner();
     var pruned = repository.open(ProgressListener.NONE).prune(keep, unreadable);
     if (output().json()) {

@@ -6,6 +6,7 @@ import io.quorate.harness.load.KeySpace;
 import io.quorate.harness.load.LoadPlan;
 import io.quorate.harness.load.LoadRun;
 import io.quorate.harness.load.SendSchedule;
+import io.quorate.server.api.InRange;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
@@ -30,6 +31,7 @@ final class BenchLoadOptions {
             + " (default: 64).",
         "Callers on the same connection share a client, which batches their requests."
       })
+  @InRange(max = MAX_OUTSTANDING)
   private @Nullable Integer clients;
 
   @Option(
@@ -47,36 +49,42 @@ final class BenchLoadOptions {
       description =
           "Maximum number of outstanding operations with --rate (default: 10000). Operations over"
               + " the limit are skipped and reported as not sent.")
+  @InRange(max = MAX_OUTSTANDING)
   private @Nullable Integer maxOutstanding;
 
   @Option(
       names = "--connections",
       paramLabel = "N",
       description = "Number of separate clients to spread the load over (default: 1).")
+  @InRange(max = MAX_CONNECTIONS)
   private int connections = 1;
 
   @Option(
       names = "--seconds",
       paramLabel = "S",
       description = "Measurement time in seconds (default: 30).")
+  @InRange(max = MAX_SECONDS)
   private int seconds = 30;
 
   @Option(
       names = "--warm-up",
       paramLabel = "S",
       description = "Warm-up time in seconds, excluded from the results (default: 10).")
+  @InRange(min = 0, max = MAX_SECONDS)
   private int warmUp = 10;
 
   @Option(
       names = "--value-size",
       paramLabel = "BYTES",
       description = "Size of each value in bytes (default: 256).")
+  @InRange(min = 0, max = Limits.VALUE_BYTES)
   private int valueSize = 256;
 
   @Option(
       names = "--keys",
       paramLabel = "N",
       description = "Number of distinct keys (default: 100000).")
+  @InRange(max = KeySpace.MAX_COUNT)
   private int keys = 100_000;
 
   @Option(
@@ -91,6 +99,7 @@ final class BenchLoadOptions {
       names = "--seed",
       paramLabel = "N",
       description = "Random seed. Use the seed of an earlier run to repeat its random choices.")
+  @InRange(min = Long.MIN_VALUE)
   private @Nullable Long seed;
 
   @Option(
@@ -111,13 +120,11 @@ final class BenchLoadOptions {
    * @throws IllegalArgumentException if an option is invalid
    */
   BenchConfig config(Workload workload, Duration timeout, List<String> endpoints) {
-    requireInRange("--seconds", seconds, 1, MAX_SECONDS);
-    requireInRange("--warm-up", warmUp, 0, MAX_SECONDS);
-    requireInRange("--value-size", valueSize, 0, Limits.VALUE_BYTES);
-    requireInRange("--keys", keys, 1, KeySpace.MAX_COUNT);
     var schedule = schedule();
-    requireInRange(
-        "--connections", connections, 1, Math.min(MAX_CONNECTIONS, schedule.maxOutstanding()));
+    if (connections > schedule.maxOutstanding()) {
+      throw new IllegalArgumentException(
+          Limits.outOfRange("--connections", 1, schedule.maxOutstanding(), connections));
+    }
     requireMemory(schedule.maxOutstanding());
     var config =
         new BenchConfig(
@@ -145,9 +152,7 @@ final class BenchLoadOptions {
       if (maxOutstanding != null) {
         throw new IllegalArgumentException("--max-outstanding requires --rate");
       }
-      var callers = clients == null ? DEFAULT_CLIENTS : clients;
-      requireInRange("--clients", callers, 1, MAX_OUTSTANDING);
-      return new SendSchedule.Closed(callers);
+      return new SendSchedule.Closed(clients == null ? DEFAULT_CLIENTS : clients);
     }
     if (clients != null) {
       throw new IllegalArgumentException(
@@ -159,7 +164,6 @@ final class BenchLoadOptions {
               .formatted(MAX_RATE, requestedRate));
     }
     var max = maxOutstanding == null ? DEFAULT_OUTSTANDING : maxOutstanding;
-    requireInRange("--max-outstanding", max, 1, MAX_OUTSTANDING);
     return new SendSchedule.Open(requestedRate, max);
   }
 
@@ -175,13 +179,6 @@ final class BenchLoadOptions {
           "%,d outstanding values of %,d bytes need %,d MiB, but only %,d MiB is available;"
                   .formatted(outstanding, valueSize, bytes >> 20, max >> 20)
               + " reduce --clients, --max-outstanding or --value-size");
-    }
-  }
-
-  private static void requireInRange(String option, long value, long min, long max) {
-    if (value < min || value > max) {
-      throw new IllegalArgumentException(
-          "%s must be between %,d and %,d; found %,d".formatted(option, min, max, value));
     }
   }
 }

@@ -1,7 +1,6 @@
 package io.quorate.cli.cluster;
 
 import io.quorate.cli.CommandFailure;
-import io.quorate.cli.DurationConverter;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.Admin;
 import io.quorate.client.ClusterStatus;
@@ -16,6 +15,7 @@ import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import io.quorate.server.api.InRange;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -34,11 +34,11 @@ final class LeaderElectCommand extends ElectionHistoryCommand {
 
   @Option(
       names = "--for",
-      converter = DurationConverter.class,
       paramLabel = "DURATION",
       description =
           "Length of the isolation, at most 1m (default: five times raft.election_timeout_limit,"
               + " and at least 5s).")
+  @InRange(max = 60_000)
   private @Nullable Duration duration;
 
   @Option(names = "--no-wait", description = "Returns as soon as the leader is isolated.")

@@ -15,6 +15,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
+import io.quorate.server.api.InRange;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -36,6 +37,7 @@ public final class LeaderHistoryCommand extends ElectionHistoryCommand {
       names = "--limit",
       paramLabel = "N",
       description = "Maximum number of changes to show (default: all).")
+  @InRange
   private int limit;
 
   @Override

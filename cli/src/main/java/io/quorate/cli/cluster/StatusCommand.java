@@ -2,7 +2,6 @@ package io.quorate.cli.cluster;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandFailure;
-import io.quorate.cli.DurationConverter;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.QuorateClient;
@@ -42,7 +41,6 @@ public final class StatusCommand extends ClientCommand {
 
   @Option(
       names = "--interval",
-      converter = DurationConverter.class,
       paramLabel = "DURATION",
       description = "Refresh interval for --watch (default: 1s).")
   private Duration interval = Duration.ofSeconds(1);

@@ -13,7 +13,9 @@ import io.quorate.client.DistanceMetric;
 import io.quorate.client.EmbedderConfig;
 import io.quorate.client.Quantization;
 import io.quorate.client.QuorateClient;
+import io.quorate.command.Limits;
 import io.quorate.harness.text.Table;
+import io.quorate.server.api.InRange;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -66,6 +68,7 @@ public final class CollectionCommand extends CommandGroup {
         names = "--dimension",
         paramLabel = "D",
         description = "Number of vector dimensions, 1 to 4096 (default: no vectors).")
+    @InRange(min = 0, max = Limits.DIMENSION)
     private int dimension;
 
     @Option(
@@ -347,6 +350,7 @@ public final class CollectionCommand extends CommandGroup {
         description =
             "Default of `doc search --candidates`, at most 10000. With 0, the initial value, the"
                 + " server chooses.")
+    @InRange(min = 0, max = Limits.CANDIDATES)
     private @Nullable Integer candidates;
 
     @Option(

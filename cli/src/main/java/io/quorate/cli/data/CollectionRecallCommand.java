@@ -18,8 +18,10 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.SearchExplanation.Method;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.Topology;
+import io.quorate.command.Limits;
 import io.quorate.harness.text.Table;
 import io.quorate.json.Json;
+import io.quorate.server.api.InRange;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,6 +61,7 @@ final class CollectionRecallCommand extends ClientCommand {
       names = "--limit",
       paramLabel = "N",
       description = "Number of results per search, 1 to 999 (default: 10).")
+  @InRange(max = Limits.DOCUMENTS - 1)
   private int limit = 10;
 
   @Option(
@@ -72,6 +75,7 @@ final class CollectionRecallCommand extends ClientCommand {
       split = ",",
       paramLabel = "N",
       description = "Numbers of candidates to try (default: 25,50,100,200,400,800,1600).")
+  @InRange(max = Limits.CANDIDATES)
   private List<Integer> candidates = new ArrayList<>();
 
   @Option(
@@ -84,6 +88,7 @@ final class CollectionRecallCommand extends ClientCommand {
       names = "--samples",
       paramLabel = "N",
       description = "Number of queries, chosen at random, 1 to 10000 (default: 100).")
+  @InRange(max = 10_000)
   private int samples = 100;
 
   @Option(
@@ -116,9 +121,6 @@ final class CollectionRecallCommand extends ClientCommand {
 
   @Override
   protected int run(QuorateClient cluster) throws IOException {
-    checkRange("--limit", limit, 999);
-    checkRange("--samples", samples, 10_000);
-    candidates.forEach(count -> checkRange("--candidates", count, 10_000));
     if (file == null && (format != null || vectorColumn != null || !excluded.isEmpty())) {
       throw usage("--format, --vector-column and --exclude-column need --queries");
     }
@@ -156,12 +158,6 @@ final class CollectionRecallCommand extends ClientCommand {
       print(info, queries.size(), report);
     }
     return ExitCode.OK;
-  }
-
-  private void checkRange(String option, int value, int max) {
-    if (value < 1 || value > max) {
-      throw usage("%s must be between 1 and %,d; found %d".formatted(option, max, value));
-    }
   }
 
   /** Returns a view whose reads any node can serve without waiting for the leader. */

@@ -18,8 +18,10 @@ import io.quorate.client.SearchExplanation;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
 import io.quorate.client.WriteDocumentsResult;
+import io.quorate.command.Limits;
 import io.quorate.harness.text.Table;
 import io.quorate.json.Json;
+import io.quorate.server.api.InRange;
 import io.quorate.server.http.v1.DocumentReadRoutes.DocumentPage;
 import io.quorate.server.http.v1.DocumentReadRoutes.QueryExplanation;
 import io.quorate.server.http.v1.DocumentReadRoutes.SearchHits;
@@ -385,6 +387,7 @@ public final class DocCommand extends CommandGroup {
         description =
             "Maximum number of documents, 1 to 1000 (default: 100). Prints a page token if more"
                 + " remain.")
+    @InRange(max = Limits.DOCUMENTS)
     private int limit = 100;
 
     @Option(
@@ -451,12 +454,14 @@ public final class DocCommand extends CommandGroup {
         names = "--limit",
         paramLabel = "N",
         description = "Number of results, 1 to 1000 (default: 10).")
+    @InRange(max = Limits.DOCUMENTS)
     private int limit = 10;
 
     @Option(
         names = "--offset",
         paramLabel = "N",
         description = "Number of best results to skip, at most 1000 minus --limit (default: 0).")
+    @InRange(min = 0, max = Limits.DOCUMENTS - 1)
     private int offset;
 
     @Option(
@@ -503,6 +508,7 @@ public final class DocCommand extends CommandGroup {
         description =
             "Size of the candidate list of a graph search (HNSW's ef), at most 10000. More improve"
                 + " recall and take longer (default: the collection's).")
+    @InRange(min = 0, max = Limits.CANDIDATES)
     private int candidates;
 
     @Option(

@@ -11,6 +11,7 @@ import io.quorate.client.CollectionInfo;
 import io.quorate.client.DocumentCollection;
 import io.quorate.client.QuorateClient;
 import io.quorate.json.Json;
+import io.quorate.server.api.InRange;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -68,6 +69,7 @@ final class DocImportCommand extends ClientCommand {
       names = "--window",
       paramLabel = "N",
       description = "Maximum number of writes in flight (default: 8).")
+  @InRange(max = 1000)
   private int window = 8;
 
   @Option(
@@ -92,9 +94,6 @@ final class DocImportCommand extends ClientCommand {
 
   @Override
   protected int run(QuorateClient client) throws IOException {
-    if (window < 1 || window > 1000)
-      throw usage("--window must be between 1 and 1,000; found " + window);
-    if (skip < 0) throw usage("--skip must not be negative; found " + skip);
     var startedAt = System.nanoTime();
     var inputs = inputs();
     var timeout = root().timeout().compareTo(MIN_TIMEOUT) < 0 ? MIN_TIMEOUT : root().timeout();

@@ -6,6 +6,7 @@ import io.quorate.cli.ExitCode;
 import io.quorate.client.Bytes;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ScanOptions;
+import io.quorate.server.api.InRange;
 import io.quorate.server.http.v1.KeyRecord;
 import io.quorate.server.http.v1.KeyRoutes.GetKeyResponse;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +48,7 @@ final class KvGetCommand extends ClientCommand {
       names = "--at-revision",
       paramLabel = "REVISION",
       description = "Reads the state at a recent revision. Requires watch.previous_values.")
+  @InRange
   private @Nullable Long revision;
 
   @Mixin private ByteEncodingOptions encoding = new ByteEncodingOptions();

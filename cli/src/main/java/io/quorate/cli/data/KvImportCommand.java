@@ -6,6 +6,7 @@ import io.quorate.cli.output.PluralFormatter;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.client.QuorateClient;
 import io.quorate.json.Json;
+import io.quorate.server.api.InRange;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -42,6 +43,7 @@ final class KvImportCommand extends ClientCommand {
       names = "--window",
       paramLabel = "N",
       description = "Maximum number of puts in flight (default: 256).")
+  @InRange(max = 10_000)
   private int window = 256;
 
   @Option(
@@ -57,8 +59,6 @@ final class KvImportCommand extends ClientCommand {
 
   @Override
   protected int run(QuorateClient client) throws IOException, InterruptedException {
-    if (window < 1 || window > 10_000)
-      throw usage("--window must be between 1 and 10,000; found " + window);
     var pairs = source.pairs(terminal());
     var journal = new ImportJournal(resumeFile());
     if (restart) journal.delete();

@@ -2,13 +2,14 @@ package io.quorate.cli.data;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.quorate.cli.ClientCommand;
-import io.quorate.cli.DurationConverter;
 import io.quorate.cli.EmptyArgumentCheck;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.Bytes;
 import io.quorate.client.PutOptions;
 import io.quorate.client.PutResult;
 import io.quorate.client.QuorateClient;
+import io.quorate.command.Limits;
+import io.quorate.server.api.InRange;
 import io.quorate.server.http.v1.KeyRoutes.KeyPutResult;
 import io.quorate.server.http.v1.KeyRoutes.PutKeyResponse;
 import io.quorate.server.http.v1.WriteReceipt;
@@ -60,15 +61,16 @@ final class KvPutCommand extends ClientCommand {
       description =
           "Attaches the key to a lease, so that it is deleted when the lease expires or is revoked."
               + " A put without this option detaches the key from its lease.")
+  @InRange
   private long lease;
 
   @Option(
       names = "--ttl",
-      converter = DurationConverter.class,
       paramLabel = "DURATION",
       description =
           "Deletes the key after this time, such as 500ms or 30m. A put without this option removes"
               + " the key's time to live.")
+  @InRange(max = Limits.KEY_TTL_MAX_MS)
   private @Nullable Duration ttl;
 
   @Option(names = "--return-previous", description = "Prints the previous value.")

@@ -7,6 +7,7 @@ import io.quorate.cli.ExitCode;
 import io.quorate.client.CountResult;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ScanOptions;
+import io.quorate.server.api.InRange;
 import io.quorate.server.http.v1.KeyRoutes.ListKeysResponse;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,7 @@ final class KvScanCommand extends ClientCommand {
       names = "--limit",
       paramLabel = "N",
       description = "Maximum number of keys. Prints a page token if more remain.")
+  @InRange
   private int limit;
 
   @Option(
@@ -65,6 +67,7 @@ final class KvScanCommand extends ClientCommand {
       names = "--at-revision",
       paramLabel = "REVISION",
       description = "Reads the state at a recent revision. Requires watch.previous_values.")
+  @InRange
   private @Nullable Long revision;
 
   @Mixin private ByteEncodingOptions encoding = new ByteEncodingOptions();

@@ -8,6 +8,7 @@ import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
 import io.quorate.harness.text.Table;
 import io.quorate.json.Json;
+import io.quorate.server.api.InRange;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,12 +59,11 @@ final class KvVerifyCommand extends ClientCommand {
       names = "--window",
       paramLabel = "N",
       description = "Maximum number of reads in flight per node (default: 256).")
+  @InRange(max = 10_000)
   private int window = 256;
 
   @Override
   protected int run(QuorateClient client) throws IOException, InterruptedException {
-    if (window < 1 || window > 10_000)
-      throw usage("--window must be between 1 and 10,000; found " + window);
     var pairs = source.pairs(terminal());
     var nodes = new ArrayList<NodeKeyVerifier>();
     try {

@@ -3,12 +3,12 @@ package io.quorate.cli.data;
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.CommandGroup;
-import io.quorate.cli.DurationConverter;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Output;
 import io.quorate.cli.output.PluralFormatter;
 import io.quorate.client.Lease;
 import io.quorate.client.QuorateClient;
+import io.quorate.command.Limits;
 import io.quorate.harness.text.DurationFormat;
 import io.quorate.harness.text.Table;
 import io.quorate.json.Json;
@@ -16,6 +16,7 @@ import io.quorate.proto.v1.LeaseGet;
 import io.quorate.proto.v1.LeaseInfo;
 import io.quorate.proto.v1.LeaseList;
 import io.quorate.proto.v1.ReadRequest;
+import io.quorate.server.api.InRange;
 import io.quorate.server.http.v1.LeaseRoutes;
 import io.quorate.server.http.v1.LeaseRoutes.LeaseState;
 import java.time.Duration;
@@ -49,16 +50,15 @@ public final class LeaseCommand extends CommandGroup {
       description = "Grants a lease and prints its ID.",
       footer = {"", "Example:", "  quorate lease grant 30s"})
   static final class LeaseGrantCommand extends ClientCommand {
-    @Parameters(
-        paramLabel = "TTL",
-        converter = DurationConverter.class,
-        description = "Time to live, 1s to 31d.")
+    @Parameters(paramLabel = "TTL", description = "Time to live, 1s to 31d.")
+    @InRange(min = Limits.LEASE_TTL_MIN_MS, max = Limits.LEASE_TTL_MAX_MS)
     private Duration ttl = Duration.ZERO;
 
     @Option(
         names = "--lease-id",
         paramLabel = "ID",
         description = "Lease ID (default: chosen by the cluster).")
+    @InRange
     private long id;
 
     @Override
@@ -75,6 +75,7 @@ public final class LeaseCommand extends CommandGroup {
       footer = {"", "Example:", "  quorate lease keep-alive 4711 --watch"})
   static final class LeaseKeepAliveCommand extends ClientCommand {
     @Parameters(paramLabel = "ID", description = "Lease ID.")
+    @InRange
     private long id;
 
     @Option(
@@ -101,6 +102,7 @@ public final class LeaseCommand extends CommandGroup {
       footer = {"", "Example:", "  quorate lease revoke 4711"})
   static final class LeaseRevokeCommand extends ClientCommand {
     @Parameters(paramLabel = "ID", description = "Lease ID.")
+    @InRange
     private long id;
 
     @Override
@@ -151,6 +153,7 @@ public final class LeaseCommand extends CommandGroup {
       footer = {"", "Example:", "  quorate lease show 4711"})
   static final class LeaseShowCommand extends ClientCommand {
     @Parameters(paramLabel = "ID", description = "Lease ID.")
+    @InRange
     private long id;
 
     @Mixin private ReadOptions read = new ReadOptions();

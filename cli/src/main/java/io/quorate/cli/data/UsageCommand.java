@@ -20,6 +20,8 @@ import io.quorate.proto.v1.PrefixUsage;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.UsageRequest;
+import io.quorate.server.api.InRange;
+import io.quorate.server.api.ReadApi;
 import io.quorate.server.http.v1.UsageRoutes.UsageResponse;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -55,12 +57,14 @@ public final class UsageCommand extends ClientCommand {
       names = "--limit",
       paramLabel = "N",
       description = "Number of prefixes, up to 100 (default: 20).")
+  @InRange(max = ReadApi.MAX_USAGE_PREFIXES)
   private int limit;
 
   @Option(
       names = "--depth",
       paramLabel = "N",
       description = "Number of levels below PREFIX (default and maximum: 16).")
+  @InRange(max = ReadApi.MAX_USAGE_DEPTH)
   private int depth;
 
   @Option(

@@ -10,6 +10,7 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.RolledBackException;
 import io.quorate.client.Watch;
 import io.quorate.client.WatchBuilder;
+import io.quorate.server.api.InRange;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -66,6 +67,7 @@ public final class WatchCommand extends ClientCommand {
       names = "--start-revision",
       paramLabel = "REVISION",
       description = "Starts with the changes that have this revision or a higher one.")
+  @InRange
   private @Nullable Long startRevision;
 
   @Option(
@@ -96,6 +98,7 @@ public final class WatchCommand extends ClientCommand {
       names = "--limit",
       paramLabel = "N",
       description = "Exits after N events, not counting progress and the end of the snapshot.")
+  @InRange
   private long limit = Long.MAX_VALUE;
 
   @Mixin private ByteEncodingOptions encoding = new ByteEncodingOptions();
@@ -110,13 +113,9 @@ public final class WatchCommand extends ClientCommand {
     if (positions + (snapshot ? 1 : 0) > 1) {
       throw usage("specify at most one of --cursor, --start-revision, --after and --snapshot");
     }
-    if (startRevision != null && startRevision < 1) {
-      throw usage("--start-revision must be at least 1");
-    }
     if (previous && (keysOnly || collection != null)) {
       throw usage("--previous cannot be combined with --keys-only or --collection");
     }
-    if (limit < 1) throw usage("--limit must be at least 1");
     var builder = target(client).withProgress();
     if (snapshot) builder = builder.withSnapshot();
     if (from != null) builder = builder.resumeAfter(from);

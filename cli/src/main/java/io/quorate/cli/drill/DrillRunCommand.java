@@ -1,7 +1,6 @@
 package io.quorate.cli.drill;
 
 import io.quorate.cli.CommandFailure;
-import io.quorate.cli.DurationConverter;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
 import io.quorate.harness.drill.Drill;
@@ -29,6 +28,7 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import io.quorate.server.api.InRange;
 import picocli.CommandLine.Parameters;
 
 /**
@@ -71,6 +71,7 @@ final class DrillRunCommand extends Subcommand {
       names = "--seed",
       paramLabel = "N",
       description = "Random seed. Use the seed of an earlier run to repeat its random choices.")
+  @InRange(min = Long.MIN_VALUE)
   private @Nullable Long seed;
 
   @Option(
@@ -89,7 +90,6 @@ final class DrillRunCommand extends Subcommand {
 
   @Option(
       names = "--max-gap",
-      converter = DurationConverter.class,
       paramLabel = "DURATION",
       description =
           "Fails the drill if no write is acknowledged for longer than this (default: 5s, the"

@@ -42,6 +42,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import io.quorate.server.api.InRange;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -89,6 +90,7 @@ public final class TopCommand extends ClientCommand {
       names = "--limit",
       paramLabel = "N",
       description = "Maximum number of rows in each table (default: 5, or 25 for a list).")
+  @InRange(max = LoadTracker.MAX_LIMIT)
   private @Nullable Integer limit;
 
   @Option(
@@ -100,9 +102,6 @@ public final class TopCommand extends ClientCommand {
   @Override
   protected int run(QuorateClient client) {
     int rows = Objects.requireNonNullElse(limit, view == null ? 5 : 25);
-    if (rows < 1 || rows > LoadTracker.MAX_LIMIT) {
-      throw usage("--limit must be from 1 to " + LoadTracker.MAX_LIMIT + "; found " + rows);
-    }
     if (view == null) {
       if (!selected.isEmpty()) throw usage("--client requires the argument clients or watches");
       var request = TopRequest.newBuilder().setSort(sort == null ? "requests" : sort);

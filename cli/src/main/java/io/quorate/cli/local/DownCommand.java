@@ -1,6 +1,5 @@
 package io.quorate.cli.local;
 
-import io.quorate.cli.DurationConverter;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
 import io.quorate.harness.local.LocalCluster;
@@ -28,7 +27,6 @@ public final class DownCommand extends Subcommand {
 
   @Option(
       names = "--grace",
-      converter = DurationConverter.class,
       paramLabel = "DURATION",
       description = "Time to wait for a graceful shutdown before sending SIGKILL (default: 10s).")
   private Duration grace = Duration.ofSeconds(10);

@@ -12,6 +12,7 @@ import io.quorate.harness.local.LocalCluster;
 import io.quorate.harness.local.NodeConfigFile;
 import io.quorate.harness.local.NodeProcess;
 import io.quorate.harness.local.PendingRestarts;
+import io.quorate.server.api.InRange;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.restore.RestoreJob;
 import io.quorate.server.config.EtcdSettings;
@@ -92,12 +93,14 @@ public final class UpCommand extends Subcommand {
       description =
           "Number of voters (default: 3). In primary-replica mode, the number of nodes including"
               + " the primary.")
+  @InRange(max = MAX_NODES)
   private @Nullable Integer nodes;
 
   @Option(
       names = "--learners",
       paramLabel = "N",
       description = "Number of non-voting members (default: 0).")
+  @InRange(min = 0, max = MAX_NODES)
   private @Nullable Integer learners;
 
   @Option(
@@ -107,6 +110,7 @@ public final class UpCommand extends Subcommand {
           "Number of mirrors, which are read-only nodes that are not members (default: 0). They"
               + " form a chain: m1 follows a member, m2 follows m1, and so on. Can be increased"
               + " for an existing cluster.")
+  @InRange(min = 0, max = MAX_NODES)
   private @Nullable Integer mirrors;
 
   @Option(
@@ -141,6 +145,7 @@ public final class UpCommand extends Subcommand {
       paramLabel = "PORT",
       description =
           "First port of n1 (default: 7400). Can be changed while the cluster is stopped.")
+  @InRange(max = 65_535)
   private @Nullable Integer basePort;
 
   @Option(
@@ -264,8 +269,6 @@ public final class UpCommand extends Subcommand {
   /** Applies {@code --mirrors}, which can add mirrors but never deletes one. */
   private ClusterFile applyMirrors(ClusterFile file) {
     if (mirrors == null) return file;
-    if (mirrors < 0 || mirrors > MAX_NODES)
-      throw usage("--mirrors must be between 0 and %d; found %d".formatted(MAX_NODES, mirrors));
     if (mirrors < file.mirrors().size()) {
       throw usage(
           "the cluster in %s has %s, and `up` cannot remove any; stop one with `quorate kill %s`"

@@ -2,15 +2,16 @@ package io.quorate.cli.lock;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandFailure;
-import io.quorate.cli.DurationConverter;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.CancelledException;
 import io.quorate.client.DistributedLock;
 import io.quorate.client.LockHolder;
 import io.quorate.client.LockLoss;
 import io.quorate.client.QuorateException;
+import io.quorate.command.Limits;
 import io.quorate.harness.text.DurationFormat;
 import io.quorate.json.Json;
+import io.quorate.server.api.InRange;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -26,23 +27,22 @@ abstract class LockHoldingCommand extends ClientCommand {
   @Option(
       names = "--ttl",
       paramLabel = "DURATION",
-      converter = DurationConverter.class,
       description = "How long the others wait if this process crashes, 1s to 31d (default: 10s).")
+  @InRange(min = Limits.LEASE_TTL_MIN_MS, max = Limits.LEASE_TTL_MAX_MS)
   private Duration ttl = Duration.ofSeconds(10);
 
   @Option(
       names = "--grace-period",
       paramLabel = "DURATION",
-      converter = DurationConverter.OrZero.class,
       description =
           "If renewals fail, gives up this long before another process can take over; at most half"
               + " of --ttl (default: a fifth).")
+  @InRange(min = 0, max = Limits.LEASE_TTL_MAX_MS / 2)
   private @Nullable Duration gracePeriod;
 
   @Option(
       names = "--wait",
       paramLabel = "DURATION",
-      converter = DurationConverter.class,
       description = "Gives up with exit code 5 after waiting this long (default: no limit).")
   private @Nullable Duration wait;
 

@@ -2,7 +2,6 @@ package io.quorate.cli.lock;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.quorate.cli.CommandFailure;
-import io.quorate.cli.DurationConverter;
 import io.quorate.cli.EmptyArgumentCheck;
 import io.quorate.client.DistributedLock;
 import io.quorate.client.LockLoss;
@@ -58,7 +57,6 @@ final class LockRunCommand extends LockHoldingCommand {
   @Option(
       names = "--kill-after",
       paramLabel = "DURATION",
-      converter = DurationConverter.class,
       description =
           "Time between SIGTERM and SIGKILL when stopping COMMAND (default: the grace period if"
               + " renewals have failed, and otherwise 2s).")

@@ -11,6 +11,7 @@ import io.quorate.json.Json;
 import io.quorate.proto.OperationInfo;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.WriteTarget;
+import io.quorate.server.api.InRange;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.node.group.EntrySkipper;
 import java.io.IOException;
@@ -41,6 +42,7 @@ final class RecoverSkipCommand extends Subcommand {
       paramLabel = "INDEX",
       arity = "0..1",
       description = "Index of the entry. Without it, the command only finds the first that fails.")
+  @InRange
   private long index = Long.MAX_VALUE;
 
   @Option(names = "--config", paramLabel = "FILE", description = "Configuration file of the node.")
@@ -62,7 +64,6 @@ final class RecoverSkipCommand extends Subcommand {
 
   @Override
   public Integer call() throws IOException {
-    if (index < 1) throw usage("INDEX must be positive; found " + index);
     var node = NodeConfig.load(config, terminal().environment(), settings);
     DirectoryOwner.check(node.dataDir());
     try (var skipper = new EntrySkipper(node, index)) {

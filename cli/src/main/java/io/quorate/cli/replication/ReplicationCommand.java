@@ -8,6 +8,7 @@ import io.quorate.client.ReplicationMode;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import io.quorate.server.api.InRange;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -48,6 +49,7 @@ public final class ReplicationCommand extends CommandGroup {
         description =
             "Number of replicas that must store each write in sync mode (default: unchanged, or"
                 + " 1).")
+    @InRange(max = 30)
     private @Nullable Integer syncQuorum;
 
     @Option(
@@ -57,9 +59,6 @@ public final class ReplicationCommand extends CommandGroup {
 
     @Override
     protected int run(QuorateClient client) {
-      if (syncQuorum != null && syncQuorum < 1) {
-        throw usage("--sync-quorum must be at least 1; found " + syncQuorum);
-      }
       var quorum = syncQuorum == null ? 0 : syncQuorum;
       var dataLoss = acceptLoss ? DataLoss.ACCEPT : DataLoss.REJECT;
       print(

@@ -1,7 +1,6 @@
 package io.quorate.cli.replication;
 
 import io.quorate.cli.ClientCommand;
-import io.quorate.cli.DurationConverter;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ReplicationSettings;
@@ -56,14 +55,12 @@ final class ReplicationConfigureCommand extends ClientCommand {
   @Option(
       names = "--heartbeat",
       paramLabel = "DURATION",
-      converter = DurationConverter.class,
       description = "Heartbeat interval of a replica, in whole seconds, such as 5s.")
   private Duration heartbeat = Duration.ZERO;
 
   @Option(
       names = "--reconnect",
       paramLabel = "DURATION",
-      converter = DurationConverter.class,
       description = "Delay between reconnection attempts, in whole seconds.")
   private Duration reconnect = Duration.ZERO;
 

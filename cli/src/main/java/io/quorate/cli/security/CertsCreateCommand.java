@@ -5,12 +5,13 @@ import static io.quorate.harness.local.CertificateDirectory.CA;
 
 import com.google.common.net.InetAddresses;
 import io.quorate.cli.CommandFailure;
-import io.quorate.cli.DurationConverter;
 import io.quorate.cli.ExitCode;
+import io.quorate.cli.NumberArguments;
 import io.quorate.cli.Subcommand;
 import io.quorate.harness.local.CertificateDirectory;
 import io.quorate.harness.text.Table;
 import io.quorate.json.Json;
+import io.quorate.server.api.InRange;
 import io.quorate.tls.CertificateAuthority;
 import io.quorate.tls.Certificates;
 import io.quorate.tls.CertifiedKey;
@@ -99,16 +100,16 @@ final class CertsCreateCommand extends Subcommand {
 
   @Option(
       names = "--ttl",
-      converter = DurationConverter.class,
       paramLabel = "DURATION",
       description = "Lifetime of the certificates, at most that of the CA (default: 365d).")
+  @InRange(max = 36_500 * NumberArguments.DAY_MS)
   private Duration ttl = Duration.ofDays(365);
 
   @Option(
       names = "--ca-ttl",
-      converter = CaLifetimeConverter.class,
       paramLabel = "DURATION",
       description = "Lifetime of a new CA (default: 3650d).")
+  @InRange(max = 36_500 * NumberArguments.DAY_MS)
   private Duration caTtl = CertificateDirectory.CA_LIFETIME;
 
   /**

@@ -5,9 +5,11 @@ import static io.quorate.harness.local.CertificateDirectory.CA;
 
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
+import io.quorate.cli.NumberArguments;
 import io.quorate.cli.Subcommand;
 import io.quorate.harness.local.CertificateDirectory;
 import io.quorate.json.Json;
+import io.quorate.server.api.InRange;
 import io.quorate.tls.CertificateAuthority;
 import io.quorate.tls.Certificates;
 import io.quorate.tls.CertifiedKey;
@@ -51,9 +53,9 @@ final class CertsRotateCaCommand extends Subcommand {
 
   @Option(
       names = "--ca-ttl",
-      converter = CaLifetimeConverter.class,
       paramLabel = "DURATION",
       description = "Lifetime of the new CA (default: 3650d).")
+  @InRange(max = 36_500 * NumberArguments.DAY_MS)
   private Duration caTtl = CertificateDirectory.CA_LIFETIME;
 
   @Override

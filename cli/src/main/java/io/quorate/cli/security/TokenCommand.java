@@ -3,8 +3,8 @@ package io.quorate.cli.security;
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.CommandGroup;
-import io.quorate.cli.DurationConverter;
 import io.quorate.cli.ExitCode;
+import io.quorate.cli.NumberArguments;
 import io.quorate.client.Auth;
 import io.quorate.client.IssuedToken;
 import io.quorate.client.QuorateClient;
@@ -109,7 +109,7 @@ final class TokenCommand extends CommandGroup {
     private IssuedToken create(Auth auth) {
       if (ttl.equals("never")) return auth.createToken(user, description);
       var lifetime =
-          DurationConverter.parse(ttl)
+          NumberArguments.parseDuration(ttl)
               .filter(Duration::isPositive)
               .orElseThrow(
                   () ->

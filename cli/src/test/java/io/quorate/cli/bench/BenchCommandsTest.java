@@ -202,7 +202,7 @@ class BenchCommandsTest {
     assertTrue(
         CliResult.of("bench", "put", "--clients", "0")
             .err()
-            .contains("must be between 1 and 100,000; found 0"));
+            .contains("must be from 1 to 100000; found 0"));
     assertTrue(
         CliResult.of("bench", "mixed", "--read-share", "2")
             .err()

@@ -100,9 +100,9 @@ class CollectionRecallCommandTest {
           1 | missing | | does not exist
           2 | plain | | has no vectors
           2 | empty | | collection empty contains no vectors
-          2 | points --limit 1000 | | --limit must be between 1 and 999
-          2 | points --samples 0 | | --samples must be between
-          2 | points --candidates 50,0 | | --candidates must be between
+          2 | points --limit 1000 | | --limit must be from 1 to 999
+          2 | points --samples 0 | | --samples must be from
+          2 | points --candidates 50,0 | | --candidates must be from
           2 | points --node n9 | | known nodes [n1, n2, n3]
           2 | points --filter {"a":1} | | no vectors that match the filter
           2 | points --vector-column v | | need --queries

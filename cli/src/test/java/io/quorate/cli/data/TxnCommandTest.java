@@ -79,7 +79,7 @@ class TxnCommandTest {
           {'compares': [{'key': 'a', 'lease_id': 1, 'value': ''}]}| exactly one of revision
           {'compares': [{'key': 'a', 'end': 'b', 'lease_id': 1}]} | cannot be combined with "key"
           {'compares': [{'exists': true}]}                     | "key" is missing
-          {'then': [{'get_range': {'limit': 0}}]}             | "limit" must be from 1
+          {'then': [{'get_range': {'limit': 0}}]}             | limit must be from 1
           {'then': [{'transaction': {'otherwise': [null]}}]}       | must not contain null
           {'then': [], 'then': []}                            | Duplicate field
           {'then': [] } x                                     | Unrecognized token

@@ -15,6 +15,8 @@ import java.util.concurrent.CompletableFuture;
  * Thread-safe; never blocks.
  */
 public interface LockApi {
+  int MAX_WAIT_MS = 60_000;
+
   /**
    * Joins the lock's queue if necessary, and waits for the lock. Fails with {@code NOT_FOUND} if
    * the lease has ended. Cancel the future when the caller disconnects; the lease keeps its place.

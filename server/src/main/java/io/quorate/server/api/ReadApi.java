@@ -13,6 +13,9 @@ import java.util.concurrent.Executor;
  * blocks.
  */
 public interface ReadApi {
+  int MAX_USAGE_DEPTH = 16;
+  int MAX_USAGE_PREFIXES = 100;
+
   CompletableFuture<ReadReply> read(ReadRequest request, RequestContext context);
 
   /** Returns whether a read may visit any number of records, and is therefore worth canceling. */

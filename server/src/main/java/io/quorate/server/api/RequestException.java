@@ -1,5 +1,6 @@
 package io.quorate.server.api;
 
+import io.quorate.command.Limits;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
@@ -88,6 +89,19 @@ public class RequestException extends RuntimeException {
 
   public static RequestException invalid(String message) {
     return of(ErrorCode.INVALID_ARGUMENT, Outcome.NOT_APPLIED, message);
+  }
+
+  /** Returns the value of a field, or throws if it is outside an inclusive range. */
+  public static long checkRange(String name, long value, long min, long max) {
+    if (value < min || value > max) {
+      throw invalid(Limits.outOfRange(name, min, max, value));
+    }
+    return value;
+  }
+
+  /** Like {@link #checkRange}, for a count from 1 in which 0 selects a default. */
+  public static int checkCount(String name, int value, int fallback, int max) {
+    return value == 0 ? fallback : (int) checkRange(name, value, 1, max);
   }
 
   public static RequestException tooLarge(String message) {

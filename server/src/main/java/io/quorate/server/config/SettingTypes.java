@@ -199,7 +199,10 @@ final class SettingTypes {
   }
 
   static SettingType<Duration> duration(Duration min, Duration max) {
-    return new SettingType<>("", UnitParser::duration, (Duration value) -> UnitParser.print(value))
+    return new SettingType<>(
+            "",
+            text -> UnitParser.parseDuration(text).orElseThrow(IllegalArgumentException::new),
+            (Duration value) -> UnitParser.print(value))
         .where(
             "a duration from %s to %s such as 150ms (units ms, s, m, h, d)"
                 .formatted(UnitParser.print(min), UnitParser.print(max)),

@@ -2,12 +2,15 @@ package io.quorate.server.grpc;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor.Type;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.quorate.command.DecodedSizeEstimator;
+import io.quorate.command.Limits;
 import io.quorate.proto.WritePriority;
 import io.quorate.proto.v1.ClientFrame;
 import io.quorate.proto.v1.Request;
@@ -61,15 +64,15 @@ final class RequestDecoder {
    * Reserves memory for a message and decodes it.
    *
    * @param type any instance of the message type
-   * @throws RequestException if the message is malformed or too large, or memory is short
+   * @throws RequestException if the message is malformed, too large or out of range, or memory is
+   *     short
    */
   // The cast is safe, because a message's parser returns messages of the same type.
   @SuppressWarnings("unchecked")
   static <T extends Message> T decode(
       ByteString encoded, T type, RequestMemoryLimiter.Reservation memory) {
     try {
-      long objects =
-          DecodedSizeEstimator.objects(type.getDescriptorForType(), encoded.newCodedInput());
+      long objects = scan(type, encoded);
       if (objects > MAX_OBJECTS) {
         throw RequestException.tooLarge(
             "request has %d fields and values, but at most %d are allowed; split it into smaller requests"
@@ -79,6 +82,34 @@ final class RequestDecoder {
       return (T) type.getParserForType().parseFrom(encoded);
     } catch (IOException e) {
       throw malformed(e);
+    }
+  }
+
+  /** Checks the range of the numbers in a request that gRPC has already decoded. */
+  static void checkRanges(Object request) {
+    try {
+      if (request instanceof Message message) {
+        var _ = scan(message, message.toByteString());
+      }
+    } catch (IOException e) {
+      throw malformed(e);
+    }
+  }
+
+  private static long scan(Message type, ByteString encoded) throws IOException {
+    return DecodedSizeEstimator.objects(
+        type.getDescriptorForType(), encoded.newCodedInput(), RequestDecoder::checkRange);
+  }
+
+  /** Rejects an unsigned number that would be negative in Java, unless it is an opaque ID. */
+  private static void checkRange(FieldDescriptor field, long value) {
+    long max = field.getType() == Type.UINT32 ? Integer.MAX_VALUE : Long.MAX_VALUE;
+    if ((value < 0 || value > max)
+        && (field.getType() == Type.UINT32 || field.getType() == Type.UINT64)
+        && field.getFile().getPackage().equals("quorate.v1")
+        && !field.getFullName().equals("quorate.v1.Request.id")) {
+      throw RequestException.invalid(
+          Limits.outOfRange(field.getName(), 0, max, Long.toUnsignedString(value)));
     }
   }
 

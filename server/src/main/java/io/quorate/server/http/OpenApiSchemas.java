@@ -11,6 +11,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Internal;
 import com.google.protobuf.Message;
+import io.quorate.server.api.InRange;
 import io.quorate.server.http.route.ApiJson;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
@@ -44,6 +45,13 @@ final class OpenApiSchemas {
 
   ObjectNode of(RecordComponent component) {
     ObjectNode schema = of(component.getGenericType());
+    InRange range = component.getAnnotation(InRange.class);
+    if (range != null) {
+      schema.put("minimum", range.min());
+      if (range.max() < Long.MAX_VALUE) {
+        schema.put("maximum", range.max());
+      }
+    }
     JsonPropertyDescription description =
         component.getAccessor().getAnnotation(JsonPropertyDescription.class);
     // OpenAPI 3.0 does not allow other keywords alongside a reference.

@@ -5,7 +5,6 @@ import com.google.common.base.Suppliers;
 import io.quorate.proto.v1.HealthFault;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.health.NodeHealth;
-import io.quorate.server.http.route.JsonFields;
 import io.quorate.status.FaultKind;
 import io.quorate.status.NodeRole;
 import io.quorate.status.NodeState;
@@ -30,11 +29,7 @@ record RoleProbes(NodeHealth health, Supplier<NodeStatus> status) {
   }
 
   Optional<String> notReplicaReason(ReplicaQuery query) {
-    Long maxLagMs = query.maxLagMs();
-    if (maxLagMs != null) {
-      var _ = JsonFields.inRange("max_lag_ms", maxLagMs, 0, Long.MAX_VALUE);
-    }
-    return health.notServingReason().or(() -> replicaProblem(status.get(), maxLagMs));
+    return health.notServingReason().or(() -> replicaProblem(status.get(), query.maxLagMs()));
   }
 
   private static Optional<String> leaderProblem(NodeStatus self) {

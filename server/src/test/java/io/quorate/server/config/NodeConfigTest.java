@@ -187,6 +187,30 @@ class NodeConfigTest {
     assertEquals("n1", NodeConfig.load(null, environment, minimal()).nodeName());
   }
 
+  @Test
+  void everyNumericSettingRejectsExtremeValues() {
+    var numeric =
+        SettingCatalog.ALL.stream()
+            .filter(key -> key.type().expected().matches("(an integer|a size|a duration|0,) .*"))
+            .toList();
+    assertTrue(numeric.size() > 50, numeric::toString);
+    var extremes =
+        List.of(
+            "-1",
+            "-1ms",
+            "9223372036854775807",
+            "18446744073709551617",
+            "16777217TiB",
+            "106751991168d",
+            "999999999999999999d");
+    for (Setting<?> key : numeric) {
+      for (String value : extremes) {
+        List<String> problems = problems(null, NO_ENVIRONMENT, with(key.name(), value));
+        assertTrue(problems.getFirst().startsWith(key.name() + ": expected "), problems::toString);
+      }
+    }
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

@@ -145,7 +145,7 @@ class KeyRoutesTest {
         "{\"key\":\"k\",\"value\":null}           | \"value\" is missing",
         "{\"key\":\"k\",\"value\":\"v\",\"ttl\":\"1\"} | \"ttl\" must be an integer",
         "{\"key\":\"k\",\"value\":\"v\",\"ttl\":1.5}   | \"ttl\" must be an integer",
-        "{\"key\":\"k\",\"value\":\"v\",\"ttl\":0}     | positive number of seconds",
+        "{\"key\":\"k\",\"value\":\"v\",\"ttl\":0}     | ttl must be from 1 to",
         "{\"key\":\"k\",\"value\":\"v\",\"concern\":\"some\"} | \"concern\" must be default",
         "{\"key\":\"k\",\"value\":\"v\",\"ttl\":9,\"concern\":\"some\"} | \"concern\" must be"
             + " default",

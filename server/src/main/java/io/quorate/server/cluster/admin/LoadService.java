@@ -129,11 +129,7 @@ public record LoadService(
   }
 
   private static int limit(int requested, int standard) {
-    if (requested < 0 || requested > LoadTracker.MAX_LIMIT) {
-      throw RequestException.invalid(
-          "limit must be from 1 to %d; found %d".formatted(LoadTracker.MAX_LIMIT, requested));
-    }
-    return requested == 0 ? standard : requested;
+    return RequestException.checkCount("limit", requested, standard, LoadTracker.MAX_LIMIT);
   }
 
   private <T> CompletableFuture<Parts<T>> collect(

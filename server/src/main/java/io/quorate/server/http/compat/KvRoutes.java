@@ -3,6 +3,7 @@ package io.quorate.server.http.compat;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.google.protobuf.ByteString;
+import io.quorate.command.Limits;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.Delete;
 import io.quorate.proto.v1.ErrorCode;
@@ -12,6 +13,7 @@ import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.server.api.ExceptionCauses;
+import io.quorate.server.api.InRange;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.http.route.HttpException;
@@ -52,6 +54,7 @@ public final class KvRoutes {
       @JsonPropertyDescription(ENCODING) @Nullable Encoding encoding,
       @JsonPropertyDescription(
               "the time to live in seconds, after which the key is deleted; default: no expiry")
+          @InRange(max = Limits.KEY_TTL_MAX_MS / 1000)
           @Nullable Long ttl,
       @JsonPropertyDescription(KvRequestExecutor.CONCERN)
           @JsonDeserialize(using = JsonFields.StringOrInteger.class)
@@ -128,10 +131,6 @@ public final class KvRoutes {
     Put.Builder put =
         Put.newBuilder().setKey(ByteString.copyFromUtf8(request.key)).setValue(value(request));
     if (request.ttl != null) {
-      if (request.ttl <= 0 || request.ttl > Integer.MAX_VALUE) {
-        throw HttpException.invalid(
-            "\"ttl\" must be a positive number of seconds; found " + request.ttl);
-      }
       put.setTtlMs(request.ttl * 1000);
     }
     return requests

@@ -4,7 +4,7 @@ import static io.quorate.server.admin.AdminCallTable.CONFIGURE_REPLICATION;
 import static io.quorate.server.admin.AdminCallTable.PROMOTE_REPLICA;
 import static io.quorate.server.admin.AdminCallTable.SET_REPLICATION_MODE;
 import static io.quorate.server.admin.AdminCallTable.STATUS;
-import static io.quorate.server.http.route.JsonFields.optionalCount;
+import static io.quorate.server.http.route.JsonFields.orZero;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import io.quorate.server.api.InRange;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -120,11 +121,11 @@ public record ReplicationRoutes(AdminRequestExecutor admin, String bindAddress, 
       @Nullable String bindAddress,
       @Nullable String masterAddress,
       @JsonPropertyDescription("the heartbeat interval in seconds")
-          @Nullable Long heartbeatInterval,
+          @InRange @Nullable Integer heartbeatInterval,
       @JsonPropertyDescription("the number of operations to retain in the replication log")
-          @Nullable Long logSize,
+          @InRange @Nullable Integer logSize,
       @JsonPropertyDescription("the reconnect interval in seconds")
-          @Nullable Long reconnectInterval) {}
+          @InRange @Nullable Integer reconnectInterval) {}
 
   record Reply(boolean success, String role, String message) {}
 
@@ -224,9 +225,9 @@ public record ReplicationRoutes(AdminRequestExecutor admin, String bindAddress, 
             .setRole(fields.role)
             .setBindAddress(JsonFields.orEmpty(fields.bindAddress))
             .setPrimaryAddress(JsonFields.orEmpty(fields.masterAddress))
-            .setHeartbeatIntervalS(optionalCount("heartbeat_interval", fields.heartbeatInterval))
-            .setLogSize(optionalCount("log_size", fields.logSize))
-            .setReconnectIntervalS(optionalCount("reconnect_interval", fields.reconnectInterval));
+            .setHeartbeatIntervalS(orZero(fields.heartbeatInterval))
+            .setLogSize(orZero(fields.logSize))
+            .setReconnectIntervalS(orZero(fields.reconnectInterval));
     return admin
         .call(CONFIGURE_REPLICATION, settings.build(), context.caller())
         .thenApply(

@@ -51,7 +51,7 @@ public record AdminRequestExecutor(
 
   /**
    * Copies the fields of a route to the fields of the same name in an entry's request. A number
-   * must be positive, because 0 would select the default. Only {@code node} need not have a
+   * must have the Java type of its counterpart. Only {@code node} need not have a
    * counterpart, because it may select the node that serves the request.
    */
   @SuppressWarnings("unchecked") // A message's builder builds a message of the same type.
@@ -72,9 +72,6 @@ public record AdminRequestExecutor(
   private Object toValue(FieldDescriptor field, Object value) {
     String name = field.getName();
     return switch (value) {
-      case Number number when field.getJavaType() == FieldDescriptor.JavaType.INT ->
-          JsonFields.optionalCount(name, number.longValue());
-      case Number number -> JsonFields.inRange(name, number.longValue(), 1, Long.MAX_VALUE);
       case Enum<?> constant -> constant.name().toLowerCase(Locale.ROOT);
       case String node when name.equals("node") && node.equals("_local") -> self.get().getNodeId();
       default -> value;

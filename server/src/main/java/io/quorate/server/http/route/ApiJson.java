@@ -45,8 +45,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Converts between records and JSON, for the HTTP API and for the CLI. Record components map to
- * snake_case fields, and null components are omitted. Parsing is strict: unknown fields and
- * mismatched types are rejected.
+ * snake_case fields, and null components are omitted. Parsing is strict: unknown fields, mismatched
+ * types and integers that are out of range are rejected.
  */
 public final class ApiJson {
   /** Jackson's default depth of 1,000 would overflow the stack with nested transactions. */
@@ -55,7 +55,14 @@ public final class ApiJson {
 
   private static final JsonMapper BODIES =
       JsonMapper.builder(JsonFactory.builder().streamReadConstraints(CONSTRAINTS).build())
-          .addModule(new SimpleModule().addSerializer(Message.class, new ProtoJson.Serializer()))
+          .addModule(
+              new SimpleModule()
+                  .addSerializer(Message.class, new ProtoJson.Serializer())
+                  .addDeserializer(
+                      Integer.class,
+                      new JsonFields.Bounded<>(Math::toIntExact, "", 0, Integer.MAX_VALUE))
+                  .addDeserializer(
+                      Long.class, new JsonFields.Bounded<>(Long::valueOf, "", 0, Long.MAX_VALUE)))
           .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
           .defaultPropertyInclusion(
               JsonInclude.Value.construct(JsonInclude.Include.NON_NULL, JsonInclude.Include.ALWAYS))
@@ -368,6 +375,9 @@ public final class ApiJson {
   }
 
   private static String describeMismatch(String subject, JsonMappingException e) {
+    if (e.getCause() instanceof HttpException outOfRange) {
+      return String.valueOf(outOfRange.getMessage());
+    }
     if (e instanceof UnrecognizedPropertyException unknown) {
       return "unknown field \"%s\"; the valid fields are %s"
           .formatted(unknown.getPropertyName(), unknown.getKnownPropertyIds());

@@ -1,11 +1,13 @@
 package io.quorate.server.http.route;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.quorate.command.Limits;
 import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.ReadOptions;
 import io.quorate.server.config.UnitParser;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.Locale;
@@ -48,22 +50,13 @@ public record CallOptions(@Nullable ReadOptions read, @Nullable Concern concern,
     given.keySet().retainAll(kind.commonParameters());
     query.keySet().removeAll(given.keySet());
     String concern = given.get(CONCERN);
-    int timeoutMs = timeoutMs(given.get(TIMEOUT_MS));
+    String timeout = given.get(TIMEOUT_MS);
+    int timeoutMs =
+        timeout == null ? 0 : (int) JsonFields.parse(TIMEOUT_MS, timeout, 1, Integer.MAX_VALUE);
     return new CallOptions(
         readOptions(given.get(CONSISTENCY), given.get(TOKEN), timeoutMs),
         concern == null ? null : KvRequestExecutor.concern(concern),
         timeoutMs);
-  }
-
-  private static int timeoutMs(@Nullable String text) {
-    if (text == null) {
-      return 0;
-    }
-    if (!text.matches("[1-9][0-9]{0,9}") || Long.parseLong(text) > Integer.MAX_VALUE) {
-      throw HttpException.invalid(
-          "\"timeout_ms\" must be an integer from 1 to " + Integer.MAX_VALUE + "; found " + text);
-    }
-    return Integer.parseInt(text);
   }
 
   private static @Nullable ReadOptions readOptions(
@@ -106,16 +99,12 @@ public record CallOptions(@Nullable ReadOptions read, @Nullable Concern concern,
   }
 
   private static int stalenessMs(String text) {
-    try {
-      int millis = Math.toIntExact(UnitParser.duration(text).toMillis());
-      if (millis > 0) {
-        return millis;
-      }
-    } catch (IllegalArgumentException | ArithmeticException e) {
-      // Fall through to the exception below, which quotes the invalid bound.
+    long millis = UnitParser.parseDuration(text).orElse(Duration.ZERO).toMillis();
+    if (millis < 1 || millis > Integer.MAX_VALUE) {
+      throw HttpException.invalid(
+          Limits.outOfRange("the staleness bound", "1ms", Integer.MAX_VALUE + "ms", text));
     }
-    throw HttpException.invalid(
-        "a staleness bound must be a duration from 1ms to 24d, as in bounded:500ms; found " + text);
+    return (int) millis;
   }
 
   /** Formats a token in the same way as the Java client and the command line. */

@@ -2,12 +2,19 @@ package io.quorate.server.http.route;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.BeanProperty;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.deser.ContextualDeserializer;
+import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
+import io.quorate.command.Limits;
+import io.quorate.server.api.InRange;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.util.Base64;
 import java.util.List;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +33,36 @@ public final class JsonFields {
       return parser.hasToken(JsonToken.VALUE_STRING) || parser.hasToken(JsonToken.VALUE_NUMBER_INT)
           ? parser.getText()
           : (String) context.handleUnexpectedToken(String.class, parser);
+    }
+  }
+
+  /** Reads an {@link Integer} or a {@link Long} field, and checks its {@link InRange range}. */
+  static final class Bounded<T> extends JsonDeserializer<T> implements ContextualDeserializer {
+    private final LongFunction<T> box;
+    private final String name;
+    private final long min;
+    private final long max;
+
+    Bounded(LongFunction<T> box, String name, long min, long max) {
+      this.box = box;
+      this.name = name;
+      this.min = min;
+      this.max = max;
+    }
+
+    @Override
+    public Bounded<T> createContextual(DeserializationContext context, BeanProperty field) {
+      InRange range = field.getAnnotation(InRange.class);
+      return range == null
+          ? new Bounded<>(box, field.getName(), min, max)
+          : new Bounded<>(box, field.getName(), range.min(), Math.min(range.max(), max));
+    }
+
+    @Override
+    public @Nullable T deserialize(JsonParser parser, DeserializationContext context)
+        throws IOException {
+      BigInteger value = context.readValue(parser, BigInteger.class);
+      return value == null ? null : box.apply(parse(name, value.toString(), min, max));
     }
   }
 
@@ -55,34 +92,21 @@ public final class JsonFields {
 
   /** Parses a revision or a lease ID from the field with the given name. */
   public static long parseUnsigned(String name, String text) {
-    try {
-      return Long.parseUnsignedLong(text);
-    } catch (NumberFormatException e) {
-      throw HttpException.invalid(
-          "\"%s\" must be an unsigned 64-bit decimal integer; found %s".formatted(name, text));
-    }
+    return parse(name, text, 0, Long.MAX_VALUE);
   }
 
-  /** Checks that the integer in the field with the given name is within an inclusive range. */
-  public static long inRange(String name, long value, long min, long max) {
-    if (value < min || value > max) {
-      throw HttpException.invalid(
-          "\"%s\" must be from %d to %d; found %d".formatted(name, min, max, value));
+  /** Parses the field with the given name as an integer within an inclusive range. */
+  public static long parse(String name, String text, long min, long max) {
+    Long value = Longs.tryParse(text);
+    if (value == null || value < min || value > max) {
+      throw HttpException.invalid(Limits.outOfRange(name, min, max, text));
     }
     return value;
   }
 
-  /** Checks that the integer in the field with the given name is greater than 0. */
-  public static long positive(String name, long value) {
-    if (value <= 0) {
-      throw HttpException.invalid("\"%s\" must be positive; found %d".formatted(name, value));
-    }
-    return value;
-  }
-
-  /** Returns a positive integer field, or 0, which selects the default, if it is absent. */
-  public static int optionalCount(String name, @Nullable Long value) {
-    return value == null ? 0 : (int) inRange(name, value, 1, Integer.MAX_VALUE);
+  /** Returns an integer field, or 0, which selects the default, if it is absent. */
+  public static int orZero(@Nullable Integer value) {
+    return value == null ? 0 : value;
   }
 
   /** Returns the bytes as text, or null if they are not valid UTF-8. */

@@ -28,19 +28,19 @@ import io.quorate.server.http.route.JsonFields;
 import io.quorate.server.http.route.Route;
 import io.quorate.server.http.route.Route.NoParameters;
 import io.quorate.tls.BearerToken;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
+import io.quorate.server.api.InRange;
 import org.jspecify.annotations.Nullable;
 
 /** Defines the endpoints under {@code /v1/auth}, which manage users, roles and tokens. */
 public record AuthRoutes(AdminRequestExecutor admin) {
   private static final String USER = "/v1/auth/users/{user}";
   private static final String ROLE = "/v1/auth/roles/{role}";
-  private static final long MAX_TOKEN_TTL_MS = Duration.ofDays(36_525).toMillis();
+  private static final long MAX_TOKEN_TTL_MS = 36_525 * 86_400_000L;
 
   public enum Access {
     READ,
@@ -170,6 +170,7 @@ public record AuthRoutes(AdminRequestExecutor admin) {
   record NewToken(
       String user,
       @JsonPropertyDescription("the lifetime, at most 100 years; default: the token never expires")
+          @InRange(max = MAX_TOKEN_TTL_MS)
           @Nullable Long ttlMs,
       @JsonPropertyDescription("the token's purpose, at most 200 characters")
           @Nullable String description) {}
@@ -276,11 +277,7 @@ public record AuthRoutes(AdminRequestExecutor admin) {
 
   /** Generates a token on this node. Only its hash is replicated. */
   private CompletableFuture<IssuedToken> createToken(NewToken request, ApiCall call) {
-    Long expiresMs =
-        request.ttlMs == null
-            ? null
-            : System.currentTimeMillis()
-                + JsonFields.inRange("ttl_ms", request.ttlMs, 1, MAX_TOKEN_TTL_MS);
+    Long expiresMs = request.ttlMs == null ? null : System.currentTimeMillis() + request.ttlMs;
     BearerToken token = BearerToken.generate();
     var stored =
         AuthToken.newBuilder()

@@ -14,7 +14,6 @@ import static io.quorate.server.admin.AdminCallTable.STEP_DOWN;
 import static io.quorate.server.admin.AdminCallTable.TRANSFER_LEADERSHIP;
 import static io.quorate.server.http.route.AdminRequestExecutor.ACCEPT_LOSS;
 import static io.quorate.server.http.route.AdminRequestExecutor.DRY_RUN;
-import static io.quorate.server.http.route.JsonFields.inRange;
 import static io.quorate.server.security.Rule.CLUSTER_READ;
 
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
@@ -33,6 +32,7 @@ import io.quorate.server.http.route.Route.NoParameters;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import io.quorate.server.api.InRange;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +42,8 @@ import org.jspecify.annotations.Nullable;
 public record ClusterRoutes(AdminRequestExecutor admin) {
   record Elections(
       @JsonPropertyDescription("the maximum number of leader changes, up to 1,000; default: 20")
-          @Nullable Long limit) {}
+          @InRange
+          @Nullable Integer limit) {}
 
   record Activity(
       @JsonPropertyDescription("the maximum age of the samples; default and limit: 15 minutes")
@@ -54,9 +55,11 @@ public record ClusterRoutes(AdminRequestExecutor admin) {
       @JsonPropertyDescription(
               "the length of the isolation, up to 60,000; default: five times"
                   + " raft.election_timeout_limit, and at least 5,000")
+          @InRange(max = 60_000)
           @Nullable Long durationMs,
       @JsonPropertyDescription(
               "the term that must be current, so that a retry cannot isolate the next leader")
+          @InRange
           @Nullable Long term) {}
 
   record Recover(
@@ -64,8 +67,8 @@ public record ClusterRoutes(AdminRequestExecutor admin) {
       @JsonPropertyDescription(DRY_RUN) @Nullable Boolean dryRun) {}
 
   record Restore(
-      @JsonPropertyDescription("the term of the last log entry to keep") Long term,
-      @JsonPropertyDescription("the index of the last log entry to keep") Long index,
+      @JsonPropertyDescription("the term of the last log entry to keep") @InRange Long term,
+      @JsonPropertyDescription("the index of the last log entry to keep") @InRange Long index,
       @JsonPropertyDescription("confirms that later writes are lost") @Nullable Boolean acceptLoss,
       @JsonPropertyDescription(DRY_RUN) @Nullable Boolean dryRun) {}
 
@@ -83,6 +86,7 @@ public record ClusterRoutes(AdminRequestExecutor admin) {
   public record SetMode(
       @JsonPropertyDescription("the new replication mode: async, semi-sync or sync") String mode,
       @JsonPropertyDescription("the number of replicas that must store each write in mode sync")
+          @InRange(max = 30)
           @Nullable Integer syncQuorum,
       @JsonPropertyDescription(
               "if true, the change proceeds even though an unreachable replica may have been"
@@ -189,7 +193,7 @@ public record ClusterRoutes(AdminRequestExecutor admin) {
   private CompletableFuture<ClusterActivity> activity(Activity request, ApiCall call) {
     long limit = ClusterActivity.RETENTION.toMillis();
     long windowMs =
-        request.windowMs == null ? limit : inRange("window_ms", request.windowMs, 1, limit);
+        request.windowMs == null ? limit : RequestException.checkRange("window_ms", request.windowMs, 1, limit);
     admin.requireServing().run();
     return admin.services().activity(Duration.ofMillis(windowMs), call.context().deadline());
   }

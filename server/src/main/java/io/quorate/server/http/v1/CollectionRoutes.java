@@ -6,6 +6,7 @@ import static io.quorate.server.http.route.JsonFields.orEmpty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.quorate.command.DocumentValidator;
+import io.quorate.command.Limits;
 import io.quorate.proto.v1.AlterCollection;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.DistanceMetric;
@@ -19,6 +20,7 @@ import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.RecallEstimate;
 import io.quorate.proto.v1.WriteReply;
+import io.quorate.server.api.InRange;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.http.route.ApiCall;
 import io.quorate.server.http.route.HttpException;
@@ -83,6 +85,7 @@ public final class CollectionRoutes {
       @JsonPropertyDescription(
               "the number of dimensions of the documents' vectors; omit for a collection without"
                   + " vectors")
+          @InRange(min = 0, max = Limits.DIMENSION)
           @Nullable Integer dimension,
       @JsonPropertyDescription("the similarity metric for vectors; default: cosine")
           @Nullable Metric metric,
@@ -95,7 +98,8 @@ public final class CollectionRoutes {
                   + " cannot be changed; default: language-neutral")
           @Nullable String language,
       @Nullable Embedder embedder,
-      @JsonPropertyDescription(CANDIDATES) @Nullable Integer candidates,
+      @JsonPropertyDescription(CANDIDATES) @InRange(min = 0, max = Limits.CANDIDATES)
+          @Nullable Integer candidates,
       @JsonPropertyDescription(QUANTIZATION) @Nullable Quantization quantization) {
     Operation.Builder toOperation() {
       Operation.Builder operation = Operation.newBuilder();
@@ -128,7 +132,8 @@ public final class CollectionRoutes {
           @Nullable List<String> addIndexes,
       @Nullable List<String> dropIndexes,
       @Nullable Embedder embedder,
-      @JsonPropertyDescription(CANDIDATES) @Nullable Integer candidates,
+      @JsonPropertyDescription(CANDIDATES) @InRange(min = 0, max = Limits.CANDIDATES)
+          @Nullable Integer candidates,
       @JsonPropertyDescription(QUANTIZATION) @Nullable Quantization quantization) {}
 
   record Name(String collection) {}

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.quorate.command.Limits;
 import io.quorate.proto.v1.CountDocuments;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.GetDocuments;
@@ -19,6 +20,7 @@ import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.proto.v1.SearchResult;
 import io.quorate.server.api.DocumentJson;
+import io.quorate.server.api.InRange;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.http.route.ApiCall;
 import io.quorate.server.http.route.HttpException;
@@ -83,6 +85,7 @@ public final class DocumentReadRoutes {
           @Nullable String orderBy,
       @Nullable Boolean descending,
       @JsonPropertyDescription("the maximum number of documents to return, 1 to 1000; default: 100")
+          @InRange(max = Limits.DOCUMENTS)
           @Nullable Integer limit,
       @JsonPropertyDescription(DocumentFields.PAGE) @Nullable String page,
       @JsonPropertyDescription(VECTORS) @Nullable Boolean vectors,
@@ -131,9 +134,11 @@ public final class DocumentReadRoutes {
               "the weight of the text ranking relative to the vector ranking; default: 1")
           @Nullable Double textWeight,
       @JsonPropertyDescription("the maximum number of hits, 1 to 1000; default: 10")
+          @InRange(max = Limits.DOCUMENTS)
           @Nullable Integer limit,
       @JsonPropertyDescription(
               "the number of best hits to skip, at most 1000 minus limit; default: 0")
+          @InRange(min = 0, max = Limits.DOCUMENTS - 1)
           @Nullable Integer offset,
       @JsonPropertyDescription("hits with a lower score are omitted; default: no minimum")
           @Nullable Double minScore,
@@ -147,6 +152,7 @@ public final class DocumentReadRoutes {
       @JsonPropertyDescription(
               "the size of a graph search's candidate list (HNSW's ef), at most 10000; more improve"
                   + " recall and take longer; default: the collection's")
+          @InRange(min = 0, max = Limits.CANDIDATES)
           @Nullable Integer candidates,
       @JsonPropertyDescription(EXPLAIN) @Nullable Boolean explain) {
     ReadRequest.Builder toRead() {

@@ -49,7 +49,7 @@ interface KeyRange {
    * Returns the operation that deletes the range. Empty and missing bounds are rejected, because an
    * unset variable in a script would otherwise delete all keys.
    */
-  default DeleteRange.Builder toDelete(@Nullable Long limit, @Nullable Boolean unbounded) {
+  default DeleteRange.Builder toDelete(@Nullable Integer limit, @Nullable Boolean unbounded) {
     Bounds bounds = bounds();
     if (bounds.start.isEmpty() || "".equals(end()) || "".equals(endBase64())) {
       throw HttpException.invalid(
@@ -62,7 +62,6 @@ interface KeyRange {
         .setStart(bounds.start)
         .setEnd(bounds.end)
         .setUnbounded(bounds.end.isEmpty() && (isPrefix || Boolean.TRUE.equals(unbounded)))
-        .setLimit(
-            limit == null ? 0 : (int) JsonFields.inRange("limit", limit, 1, Integer.MAX_VALUE));
+        .setLimit(JsonFields.orZero(limit));
   }
 }

@@ -3,6 +3,7 @@ package io.quorate.server.http.v1;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.google.protobuf.ByteString;
+import io.quorate.command.Limits;
 import io.quorate.proto.v1.Delete;
 import io.quorate.proto.v1.DeleteRangeResult;
 import io.quorate.proto.v1.DeleteResult;
@@ -16,6 +17,7 @@ import io.quorate.proto.v1.PutResult;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ScanPage;
 import io.quorate.proto.v1.ScanRequest;
+import io.quorate.server.api.InRange;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.http.route.ApiCall;
 import io.quorate.server.http.route.HttpException;
@@ -53,7 +55,7 @@ public final class KeyRoutes {
       @InQuery @Nullable String keyBase64,
       @Nullable String value,
       @JsonPropertyDescription("replaces value for binary data") @Nullable String valueBase64,
-      @JsonPropertyDescription(TTL) @Nullable Long ttlMs,
+      @JsonPropertyDescription(TTL) @InRange(max = Limits.KEY_TTL_MAX_MS) @Nullable Long ttlMs,
       @JsonPropertyDescription("the ID of a lease whose end deletes the key")
           @Nullable String leaseId,
       @JsonPropertyDescription(IF_REVISION) @Nullable String ifRevision,
@@ -102,7 +104,8 @@ public final class KeyRoutes {
       @JsonPropertyDescription(
               "the maximum number of keys; default: 1000; a page also ends after 32768 keys or"
                   + " 1 MiB")
-          @Nullable Long limit,
+          @InRange
+          @Nullable Integer limit,
       @JsonPropertyDescription("next_page from the previous response") @Nullable String page,
       @JsonPropertyDescription("whether to omit the values") @Nullable Boolean keysOnly,
       @JsonPropertyDescription("whether to list the keys from last to first")
@@ -132,7 +135,8 @@ public final class KeyRoutes {
       @JsonPropertyDescription("must be true to delete from a start without an end")
           @Nullable Boolean unbounded,
       @JsonPropertyDescription("the maximum number of keys to delete; default and maximum: 1000")
-          @Nullable Long limit)
+          @InRange(max = Limits.KEYS_PER_CHUNK)
+          @Nullable Integer limit)
       implements KeyRange {}
 
   public record RangeDeleteResult(
@@ -200,12 +204,7 @@ public final class KeyRoutes {
   }
 
   private static long atRevision(@Nullable String text) {
-    long revision = text == null ? 0 : JsonFields.parseUnsigned("at_revision", text);
-    if (text != null && revision == 0) {
-      throw HttpException.invalid(
-          "\"at_revision\" must be at least 1; omit it to read the current state");
-    }
-    return revision;
+    return text == null ? 0 : JsonFields.parse("at_revision", text, 1, Long.MAX_VALUE);
   }
 
   private static CompletableFuture<PutKeyResponse> put(PutKey request, ApiCall call) {
@@ -234,7 +233,7 @@ public final class KeyRoutes {
       put.setLeaseId(JsonFields.parseUnsigned("lease_id", leaseId));
     }
     if (ttlMs != null) {
-      put.setTtlMs(JsonFields.positive("ttl_ms", ttlMs));
+      put.setTtlMs(ttlMs);
     }
     return put;
   }
@@ -260,7 +259,7 @@ public final class KeyRoutes {
       condition.setRevision(JsonFields.parseUnsigned("if_revision", revision));
     }
     if (version != null) {
-      condition.setVersion(JsonFields.inRange("if_version", version, 0, Long.MAX_VALUE));
+      condition.setVersion(version);
     }
     return condition.setAbsent(condition.getRevision() == 0 && condition.getVersion() == 0).build();
   }
@@ -285,10 +284,7 @@ public final class KeyRoutes {
     KeyRange.Bounds bounds = request.bounds();
     boolean keysOnly = Boolean.TRUE.equals(request.keysOnly);
     boolean countOnly = Boolean.TRUE.equals(request.countOnly);
-    int limit = countOnly ? 0 : DEFAULT_PAGE_KEYS;
-    if (request.limit != null) {
-      limit = (int) JsonFields.inRange("limit", request.limit, 1, Integer.MAX_VALUE);
-    }
+    int limit = Objects.requireNonNullElse(request.limit, countOnly ? 0 : DEFAULT_PAGE_KEYS);
     ScanRequest.Builder scan =
         ScanRequest.newBuilder()
             .setStart(bounds.start())

@@ -2,6 +2,7 @@ package io.quorate.server.http.v1;
 
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.quorate.command.Limits;
 import io.quorate.proto.v1.LeaseGet;
 import io.quorate.proto.v1.LeaseGrant;
 import io.quorate.proto.v1.LeaseInfo;
@@ -13,6 +14,7 @@ import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.WriteReply;
+import io.quorate.server.api.InRange;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.http.route.ApiCall;
 import io.quorate.server.http.route.JsonFields;
@@ -26,7 +28,9 @@ public final class LeaseRoutes {
   private LeaseRoutes() {}
 
   record GrantLease(
-      @JsonPropertyDescription("the time to live, from 1 second to 31 days") Long ttlMs,
+      @JsonPropertyDescription("the time to live, from 1 second to 31 days")
+          @InRange(min = Limits.LEASE_TTL_MIN_MS, max = Limits.LEASE_TTL_MAX_MS)
+          Long ttlMs,
       @JsonPropertyDescription("the ID of the new lease; default: a random ID")
           @Nullable String leaseId) {}
 
@@ -92,8 +96,8 @@ public final class LeaseRoutes {
   }
 
   record ListLeases(
-      @JsonPropertyDescription("the maximum number of leases; a page ends after 1000")
-          @Nullable Long limit,
+      @JsonPropertyDescription("the maximum number of leases; a page ends after 1000") @InRange
+          @Nullable Integer limit,
       @JsonPropertyDescription("next_page from the previous response") @Nullable String page) {}
 
   record ListLeasesResponse(
@@ -123,7 +127,7 @@ public final class LeaseRoutes {
   private static CompletableFuture<LeaseResponse> grant(GrantLease request, ApiCall call) {
     LeaseGrant.Builder grant =
         LeaseGrant.newBuilder()
-            .setTtlMs(JsonFields.positive("ttl_ms", request.ttlMs))
+            .setTtlMs(request.ttlMs)
             .setLeaseId(
                 request.leaseId == null
                     ? 0
@@ -170,8 +174,7 @@ public final class LeaseRoutes {
   }
 
   private static CompletableFuture<ListLeasesResponse> list(ListLeases request, ApiCall call) {
-    LeaseList.Builder list =
-        LeaseList.newBuilder().setLimit(JsonFields.optionalCount("limit", request.limit));
+    LeaseList.Builder list = LeaseList.newBuilder().setLimit(JsonFields.orZero(request.limit));
     if (request.page != null) {
       list.setPage(JsonFields.parseUnsigned("page", request.page));
     }

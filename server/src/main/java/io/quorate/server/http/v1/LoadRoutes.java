@@ -8,6 +8,8 @@ import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.quorate.server.http.route.AdminRequestExecutor;
 import io.quorate.server.http.route.Route;
 import java.util.List;
+import io.quorate.server.api.InRange;
+import io.quorate.server.request.load.LoadTracker;
 import org.jspecify.annotations.Nullable;
 
 /** Defines the endpoints that show which clients cause the cluster's load. */
@@ -16,13 +18,15 @@ public record LoadRoutes(AdminRequestExecutor admin) {
       @JsonPropertyDescription("the figure to rank by: requests (the default), bytes or time")
           @Nullable String sort,
       @JsonPropertyDescription("the maximum length of each list, up to 1,000; default: 10")
-          @Nullable Long limit) {}
+          @InRange(max = LoadTracker.MAX_LIMIT)
+          @Nullable Integer limit) {}
 
   record Clients(
       @JsonPropertyDescription("the name, user or host of the clients; default: all")
           @Nullable String client,
       @JsonPropertyDescription("the maximum length of each list, up to 1,000; default: 100")
-          @Nullable Long limit) {}
+          @InRange(max = LoadTracker.MAX_LIMIT)
+          @Nullable Integer limit) {}
 
   public List<Route<?, ?>> all() {
     return List.of(

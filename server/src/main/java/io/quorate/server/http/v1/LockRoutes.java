@@ -11,6 +11,7 @@ import io.quorate.proto.v1.LockInfo;
 import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ReleaseLockRequest;
+import io.quorate.server.api.InRange;
 import io.quorate.server.api.LimitExceededException;
 import io.quorate.server.api.LockApi;
 import io.quorate.server.api.RequestException;
@@ -42,7 +43,8 @@ public record LockRoutes(Supplier<LockApi> locks) {
       @JsonPropertyDescription(
               "how long to wait, at most 60000; the lease then keeps its place in the queue;"
                   + " default: 0, which does not join the queue")
-          @Nullable Long waitMs) {}
+          @InRange(min = 0, max = LockApi.MAX_WAIT_MS)
+          @Nullable Integer waitMs) {}
 
   record LockHolder(
       @JsonPropertyDescription("the key that exists while the lock is held") String key,
@@ -88,8 +90,8 @@ public record LockRoutes(Supplier<LockApi> locks) {
   record LockFilter(
       @JsonPropertyDescription("selects the locks whose names start with it")
           @Nullable String prefix,
-      @JsonPropertyDescription("the maximum number of locks; a page ends after 1000")
-          @Nullable Long limit,
+      @JsonPropertyDescription("the maximum number of locks; a page ends after 1000") @InRange
+          @Nullable Integer limit,
       @JsonPropertyDescription("next_page from the previous response") @Nullable String page) {}
 
   public record Contender(
@@ -150,15 +152,14 @@ public record LockRoutes(Supplier<LockApi> locks) {
 
   private CompletableFuture<AcquireLockResponse> acquire(AcquireLock fields, ApiCall call) {
     ByteString value = JsonFields.optionalBytes("value", fields.value, fields.valueBase64);
-    long waitMs = Objects.requireNonNullElse(fields.waitMs, 0L);
     AcquireLockRequest request =
         AcquireLockRequest.newBuilder()
             .setName(fields.name)
             .setLeaseId(JsonFields.parseUnsigned("lease_id", fields.leaseId))
             .setValue(Objects.requireNonNullElse(value, ByteString.EMPTY))
-            .setWaitMs((int) JsonFields.inRange("wait_ms", waitMs, 0, Integer.MAX_VALUE))
+            .setWaitMs(JsonFields.orZero(fields.waitMs))
             .build();
-    if (waitMs == 0) {
+    if (request.getWaitMs() == 0) {
       return locks.get().acquire(request, call.context()).thenApply(AcquireLockResponse::of);
     }
     try {
@@ -205,7 +206,7 @@ public record LockRoutes(Supplier<LockApi> locks) {
     var list =
         ListLocks.newBuilder()
             .setPrefix(JsonFields.orEmpty(fields.prefix))
-            .setLimit(JsonFields.optionalCount("limit", fields.limit))
+            .setLimit(JsonFields.orZero(fields.limit))
             .setPage(
                 JsonFields.decodeBase64("page", JsonFields.orEmpty(fields.page)).toStringUtf8());
     return call.read(ReadRequest.newBuilder().setListLocks(list))

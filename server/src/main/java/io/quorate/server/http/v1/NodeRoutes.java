@@ -12,7 +12,6 @@ import static io.quorate.server.admin.AdminCallTable.READ_ROLLBACK;
 import static io.quorate.server.admin.AdminCallTable.STAGE_BACKUP;
 import static io.quorate.server.admin.AdminCallTable.START_RESYNC;
 import static io.quorate.server.http.route.AdminRequestExecutor.NODE;
-import static io.quorate.server.http.route.JsonFields.inRange;
 import static io.quorate.server.http.v1.MemberRoutes.PATH;
 import static io.quorate.server.security.Rule.CLUSTER_ADMIN;
 import static io.quorate.server.security.Rule.CLUSTER_READ;
@@ -40,6 +39,7 @@ import io.quorate.server.logging.ProcessLogLevel;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import io.quorate.server.api.InRange;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,10 +53,11 @@ public record NodeRoutes(AdminRequestExecutor admin) {
               "the backup repository: a directory on the node, or s3://BUCKET/PREFIX")
           String repository,
       @JsonPropertyDescription("the ID of the backup") String backup,
-      @JsonPropertyDescription("the term of the last log entry to keep") Long term,
+      @JsonPropertyDescription("the term of the last log entry to keep") @InRange Long term,
       @JsonPropertyDescription(
               "the index of the last log entry to keep; the archive supplies entries after the"
                   + " backup")
+          @InRange
           Long index) {}
 
   record Settings(
@@ -64,10 +65,10 @@ public record NodeRoutes(AdminRequestExecutor admin) {
       @JsonPropertyDescription("the node's role: primary or replica") String role,
       @Nullable String bindAddress,
       @Nullable String primaryAddress,
-      @JsonPropertyDescription("a multiple of 1000") @Nullable Long heartbeatIntervalMs,
+      @JsonPropertyDescription("a multiple of 1000") @InRange(min = 1000) @Nullable Integer heartbeatIntervalMs,
       @JsonPropertyDescription("the number of operations to retain for lagging replicas")
-          @Nullable Long logSize,
-      @JsonPropertyDescription("a multiple of 1000") @Nullable Long reconnectIntervalMs) {}
+          @InRange @Nullable Integer logSize,
+      @JsonPropertyDescription("a multiple of 1000") @InRange(min = 1000) @Nullable Integer reconnectIntervalMs) {}
 
   record SetLogLevel(@JsonPropertyDescription(NODE) String node, LogLevel level) {}
 
@@ -226,7 +227,7 @@ public record NodeRoutes(AdminRequestExecutor admin) {
     var read =
         ReadRollbackRequest.newBuilder()
             .setName(request.name)
-            .setFrom(inRange("page", from, 0, Long.MAX_VALUE));
+            .setFrom(from);
     return admin
         .onNodeOrForward(request.node, READ_ROLLBACK, read.build(), call)
         .thenApply(RollbackPage::of);
@@ -239,7 +240,7 @@ public record NodeRoutes(AdminRequestExecutor admin) {
             .setBindAddress(JsonFields.orEmpty(request.bindAddress))
             .setPrimaryAddress(JsonFields.orEmpty(request.primaryAddress))
             .setHeartbeatIntervalS(seconds("heartbeat_interval_ms", request.heartbeatIntervalMs))
-            .setLogSize(JsonFields.optionalCount("log_size", request.logSize))
+            .setLogSize(JsonFields.orZero(request.logSize))
             .setReconnectIntervalS(seconds("reconnect_interval_ms", request.reconnectIntervalMs));
     return admin.onNode(request.node, CONFIGURE_REPLICATION, settings.build(), call);
   }
@@ -258,8 +259,8 @@ public record NodeRoutes(AdminRequestExecutor admin) {
         });
   }
 
-  private static int seconds(String name, @Nullable Long given) {
-    int millis = JsonFields.optionalCount(name, given);
+  private static int seconds(String name, @Nullable Integer given) {
+    int millis = JsonFields.orZero(given);
     if (millis % 1000 != 0) {
       throw HttpException.invalid("\"" + name + "\" must be a multiple of 1000; found " + millis);
     }

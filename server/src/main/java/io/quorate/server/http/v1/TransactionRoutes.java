@@ -8,6 +8,7 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
+import io.quorate.command.Limits;
 import io.quorate.proto.OperationInfo;
 import io.quorate.proto.v1.Compare;
 import io.quorate.proto.v1.Delete;
@@ -26,6 +27,7 @@ import io.quorate.proto.v1.Transaction;
 import io.quorate.proto.v1.TransactionResult;
 import io.quorate.proto.v1.UpdateDocuments;
 import io.quorate.proto.v1.WriteReply;
+import io.quorate.server.api.InRange;
 import io.quorate.server.http.route.ApiCall;
 import io.quorate.server.http.route.HttpException;
 import io.quorate.server.http.route.JsonFields;
@@ -115,7 +117,8 @@ public final class TransactionRoutes {
       @Nullable String value,
       @Nullable String valueBase64,
       @JsonDeserialize(using = StringOrInteger.class) @Nullable String leaseId,
-      @JsonPropertyDescription(KeyRoutes.TTL) @Nullable Long ttlMs,
+      @JsonPropertyDescription(KeyRoutes.TTL) @InRange(max = Limits.KEY_TTL_MAX_MS)
+          @Nullable Long ttlMs,
       @Nullable Boolean returnPrevious) {}
 
   record DeleteStep(
@@ -130,7 +133,8 @@ public final class TransactionRoutes {
       @Nullable String startBase64,
       @JsonPropertyDescription(END) @Nullable String end,
       @Nullable String endBase64,
-      @JsonPropertyDescription("the maximum number of keys; default: all") @Nullable Long limit,
+      @JsonPropertyDescription("the maximum number of keys; default: all") @InRange
+          @Nullable Integer limit,
       @JsonPropertyDescription("whether to omit the values") @Nullable Boolean keysOnly,
       @JsonPropertyDescription("whether to list the keys from last to first")
           @Nullable Boolean descending,
@@ -145,7 +149,7 @@ public final class TransactionRoutes {
       return GetRange.newBuilder()
           .setStart(bounds.start())
           .setEnd(bounds.end())
-          .setLimit(JsonFields.optionalCount("limit", limit))
+          .setLimit(JsonFields.orZero(limit))
           .setKeysOnly(isTrue(keysOnly))
           .setDescending(isTrue(descending))
           .setCountOnly(isTrue(countOnly));
@@ -288,7 +292,7 @@ public final class TransactionRoutes {
     } else if (json.createRevision != null) {
       compare.setCreateRevision(JsonFields.parseUnsigned("create_revision", json.createRevision));
     } else if (json.version != null) {
-      compare.setVersion(notNegative("version", json.version));
+      compare.setVersion(json.version);
     } else if (json.leaseId != null) {
       compare.setLeaseId(JsonFields.parseUnsigned("lease_id", json.leaseId));
     } else if (json.exists != null) {
@@ -316,10 +320,6 @@ public final class TransactionRoutes {
     }
     KeyRange.Bounds bounds = json.bounds();
     return Compare.newBuilder().setKey(bounds.start()).setEnd(bounds.end());
-  }
-
-  private static long notNegative(String name, long value) {
-    return JsonFields.inRange(name, value, 0, Long.MAX_VALUE);
   }
 
   private static Relation relation(String symbol) {

@@ -7,6 +7,8 @@ import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.Usage;
 import io.quorate.proto.v1.UsageRequest;
+import io.quorate.server.api.InRange;
+import io.quorate.server.api.ReadApi;
 import io.quorate.server.http.route.ApiCall;
 import io.quorate.server.http.route.JsonFields;
 import io.quorate.server.http.route.Route;
@@ -27,9 +29,11 @@ public final class UsageRoutes {
       @JsonPropertyDescription("the characters at which a prefix can end; default: /:")
           @Nullable String delimiters,
       @JsonPropertyDescription("the number of levels below the prefix; default and maximum: 16")
-          @Nullable Long depth,
+          @InRange(max = ReadApi.MAX_USAGE_DEPTH)
+          @Nullable Integer depth,
       @JsonPropertyDescription("the maximum number of prefixes, up to 100; default: 20")
-          @Nullable Long limit,
+          @InRange(max = ReadApi.MAX_USAGE_PREFIXES)
+          @Nullable Integer limit,
       @JsonPropertyDescription("next_page from the previous response") @Nullable String page) {}
 
   public record UsageResponse(
@@ -71,8 +75,8 @@ public final class UsageRoutes {
             .setPrefix(Objects.requireNonNullElse(prefix, ByteString.EMPTY))
             .setCollection(JsonFields.orEmpty(fields.collection))
             .setDelimiters(JsonFields.orEmpty(fields.delimiters))
-            .setDepth(JsonFields.optionalCount("depth", fields.depth))
-            .setLimit(JsonFields.optionalCount("limit", fields.limit))
+            .setDepth(JsonFields.orZero(fields.depth))
+            .setLimit(JsonFields.orZero(fields.limit))
             .setPage(JsonFields.decodeBase64("page", JsonFields.orEmpty(fields.page)));
     return call.read(ReadRequest.newBuilder().setUsage(usage)).thenApply(UsageResponse::of);
   }

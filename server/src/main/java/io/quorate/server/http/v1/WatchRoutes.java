@@ -125,7 +125,7 @@ public final class WatchRoutes {
     }
     if (fields.startRevision != null) {
       return request.setStartRevision(
-          JsonFields.parseUnsigned("start_revision", fields.startRevision));
+          JsonFields.parse("start_revision", fields.startRevision, 1, Long.MAX_VALUE));
     }
     return snapshot ? request.setSnapshot(Empty.getDefaultInstance()) : request;
   }

@@ -31,8 +31,6 @@ import java.util.function.LongUnaryOperator;
 
 /** The entry point for lock requests on a node, shared by gRPC and HTTP. Thread-safe. */
 public final class LockService implements LockApi, AutoCloseable {
-  private static final int MAX_WAIT_MS = 60_000;
-
   /** The estimated memory of a request and its virtual thread. */
   private static final int REQUEST_BYTES = 8 << 10;
 
@@ -155,12 +153,7 @@ public final class LockService implements LockApi, AutoCloseable {
 
   private static void validate(AcquireLockRequest request) {
     validateLease(request.getLeaseId());
-    long waitMs = Integer.toUnsignedLong(request.getWaitMs());
-    if (waitMs > MAX_WAIT_MS) {
-      throw RequestException.invalid(
-          "wait_ms must be at most %d; found %d. Repeat the request to wait longer"
-              .formatted(MAX_WAIT_MS, waitMs));
-    }
+    RequestException.checkRange("wait_ms", request.getWaitMs(), 0, MAX_WAIT_MS);
     if (request.getValue().size() > MAX_VALUE_BYTES) {
       throw RequestException.tooLarge(
           "the value of a lock must have at most %d bytes; found %d"

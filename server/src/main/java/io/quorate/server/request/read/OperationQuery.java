@@ -1,9 +1,7 @@
 package io.quorate.server.request.read;
 
 import io.quorate.command.Bytes;
-import io.quorate.command.InvalidCommandException;
 import io.quorate.command.OperationValidator;
-import io.quorate.command.TooLargeException;
 import io.quorate.document.SearchIndex;
 import io.quorate.engine.StateView;
 import io.quorate.kv.KeySource;
@@ -25,13 +23,7 @@ record OperationQuery(Operation operation) implements ReadQuery {
       Math.clamp(Runtime.getRuntime().maxMemory() / 16, MAX_BYTES, 1L << 30);
 
   static OperationQuery of(Operation.Builder operation) {
-    try {
-      return new OperationQuery(OperationValidator.validateRead(operation.build()));
-    } catch (TooLargeException e) {
-      throw RequestException.tooLarge(String.valueOf(e.getMessage()));
-    } catch (InvalidCommandException e) {
-      throw RequestException.invalid(String.valueOf(e.getMessage()));
-    }
+    return new OperationQuery(OperationValidator.validateRead(operation.build()));
   }
 
   @Override

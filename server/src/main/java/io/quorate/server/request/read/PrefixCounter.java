@@ -1,5 +1,8 @@
 package io.quorate.server.request.read;
 
+import static io.quorate.server.api.ReadApi.MAX_USAGE_DEPTH;
+import static io.quorate.server.api.ReadApi.MAX_USAGE_PREFIXES;
+
 import com.google.common.base.CharMatcher;
 import com.google.common.io.ByteArrayDataOutput;
 import com.google.common.io.ByteStreams;
@@ -29,9 +32,7 @@ import java.util.function.BooleanSupplier;
  * can only falsify its sender's own result. Not thread-safe.
  */
 final class PrefixCounter implements StateReader.SizeVisitor {
-  private static final int MAX_DEPTH = 16;
   private static final int DEFAULT_LIMIT = 20;
-  private static final int MAX_LIMIT = 100;
 
   private record Totals(Bytes name, long count, long bytes) {}
 
@@ -62,22 +63,16 @@ final class PrefixCounter implements StateReader.SizeVisitor {
     if (delimiters.length() > 16 || !CharMatcher.ascii().matchesAllOf(delimiters)) {
       throw RequestException.invalid("delimiters must be at most 16 ASCII characters");
     }
-    depth = option("depth", request.getDepth(), MAX_DEPTH, MAX_DEPTH);
-    limit = option("limit", request.getLimit(), DEFAULT_LIMIT, MAX_LIMIT);
+    depth =
+        RequestException.checkCount("depth", request.getDepth(), MAX_USAGE_DEPTH, MAX_USAGE_DEPTH);
+    limit =
+        RequestException.checkCount("limit", request.getLimit(), DEFAULT_LIMIT, MAX_USAGE_PREFIXES);
     requestHash = Objects.hash(prefix, request.getCollection(), delimiters, depth, limit);
     start = prefix;
     if (!request.getPage().isEmpty() && !restore(request.getPage().asReadOnlyByteBuffer())) {
       throw RequestException.invalid(
           "the page token is damaged, or belongs to a request with other parameters");
     }
-  }
-
-  private static int option(String name, int value, int fallback, int max) {
-    if (value < 0 || value > max) {
-      throw RequestException.invalid(
-          "%s must be from 1 to %d; found %d".formatted(name, max, value));
-    }
-    return value == 0 ? fallback : value;
   }
 
   /** Returns the key at which this page starts. */

@@ -1,5 +1,9 @@
 package io.quorate.server.request.read;
 
+import io.quorate.command.InvalidCommandException;
+import io.quorate.command.TooLargeException;
+import io.quorate.document.NoSuchCollectionException;
+import io.quorate.document.ResultTooLargeException;
 import io.quorate.engine.RevisionUnavailableException;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
@@ -48,27 +52,32 @@ final class ReadErrorMapper {
 
   RequestException toRequestException(Throwable failure) {
     Throwable cause = ExceptionCauses.of(failure);
+    String message = String.valueOf(cause.getMessage());
     return switch (cause) {
       case RequestException request -> request;
+      case ResultTooLargeException _ ->
+          RequestException.of(ErrorCode.RESULT_TOO_LARGE, Outcome.NOT_APPLIED, message);
+      case TooLargeException _ -> RequestException.tooLarge(message);
+      case InvalidCommandException _ -> RequestException.invalid(message);
+      case NoSuchCollectionException _ -> RequestException.notFound(message);
       case RevisionUnavailableException e ->
-          RequestException.of(e.code(), Outcome.NOT_APPLIED, String.valueOf(e.getMessage()));
+          RequestException.of(e.code(), Outcome.NOT_APPLIED, message);
       case TimeoutException _ ->
           RequestException.timeout(
               Outcome.NOT_APPLIED,
               "the deadline passed before this node reached the requested consistency level; its"
                   + " applied index is "
                   + state.applied().index());
-      case PeerConnectionException lost ->
-          RequestException.unavailable(String.valueOf(lost.getMessage()));
+      case PeerConnectionException _ -> RequestException.unavailable(message);
       case RejectedExecutionException _ -> RequestException.unavailable("the node is stopping");
       case StateReplacedException _ ->
           RequestException.unavailable("this node's state was replaced during the read; try again");
       case CorruptStateException e -> {
         onCorruption.accept(e);
-        yield RequestException.corrupt(String.valueOf(e.getMessage()));
+        yield RequestException.corrupt(message);
       }
-      case StorageException storage ->
-          RequestException.unavailable("this node cannot read its state: " + storage.getMessage());
+      case StorageException _ ->
+          RequestException.unavailable("this node cannot read its state: " + message);
       default -> {
         LOG.error("a read failed", cause);
         yield RequestException.of(ErrorCode.INTERNAL, Outcome.NOT_APPLIED, String.valueOf(cause));

@@ -2,13 +2,9 @@ package io.quorate.server.request.read;
 
 import com.google.protobuf.ByteString;
 import io.quorate.command.Bytes;
-import io.quorate.command.InvalidCommandException;
 import io.quorate.command.KeyValue;
 import io.quorate.command.Limits;
 import io.quorate.command.Requester;
-import io.quorate.command.TooLargeException;
-import io.quorate.document.NoSuchCollectionException;
-import io.quorate.document.ResultTooLargeException;
 import io.quorate.document.SearchIndex;
 import io.quorate.engine.StateView;
 import io.quorate.lease.LeaseInfo;
@@ -171,28 +167,17 @@ interface ReadQuery {
   record Documents(ReadRequest request, Deadline deadline) implements ReadQuery {
     @Override
     public void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply) {
-      try {
-        switch (request.getKindCase()) {
-          case LIST_COLLECTIONS ->
-              reply.setCollections(view.collections(request.getListCollections(), indexes));
-          case GET_DOCUMENTS -> reply.setDocuments(view.documents(request.getGetDocuments()));
-          case QUERY_DOCUMENTS ->
-              reply.mergeFrom(view.query(request.getQueryDocuments(), this::checkDeadline));
-          case COUNT_DOCUMENTS ->
-              reply.mergeFrom(view.count(request.getCountDocuments(), this::checkDeadline));
-          default ->
-              reply.setSearch(
-                  view.search(request.getSearchDocuments(), indexes, this::checkDeadline));
-        }
-      } catch (ResultTooLargeException e) {
-        throw RequestException.of(
-            ErrorCode.RESULT_TOO_LARGE, Outcome.NOT_APPLIED, String.valueOf(e.getMessage()));
-      } catch (TooLargeException e) {
-        throw RequestException.tooLarge(String.valueOf(e.getMessage()));
-      } catch (InvalidCommandException e) {
-        throw RequestException.invalid(String.valueOf(e.getMessage()));
-      } catch (NoSuchCollectionException e) {
-        throw RequestException.notFound(String.valueOf(e.getMessage()));
+      switch (request.getKindCase()) {
+        case LIST_COLLECTIONS ->
+            reply.setCollections(view.collections(request.getListCollections(), indexes));
+        case GET_DOCUMENTS -> reply.setDocuments(view.documents(request.getGetDocuments()));
+        case QUERY_DOCUMENTS ->
+            reply.mergeFrom(view.query(request.getQueryDocuments(), this::checkDeadline));
+        case COUNT_DOCUMENTS ->
+            reply.mergeFrom(view.count(request.getCountDocuments(), this::checkDeadline));
+        default ->
+            reply.setSearch(
+                view.search(request.getSearchDocuments(), indexes, this::checkDeadline));
       }
     }
 

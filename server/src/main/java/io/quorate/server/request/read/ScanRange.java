@@ -2,9 +2,7 @@ package io.quorate.server.request.read;
 
 import com.google.protobuf.ByteString;
 import io.quorate.command.Bytes;
-import io.quorate.command.InvalidCommandException;
 import io.quorate.command.Limits;
-import io.quorate.document.NoSuchCollectionException;
 import io.quorate.document.SearchIndex;
 import io.quorate.engine.StateView;
 import io.quorate.kv.RangeScanPage;
@@ -55,11 +53,7 @@ record ScanRange(
   private static final long COUNT_PAGE_BYTES = 256 << 20;
 
   static ScanRange of(String group, ScanRequest request) {
-    long budget = Integer.toUnsignedLong(request.getPageBytes());
-    if (budget > MAX_PAGE_BYTES) {
-      throw RequestException.invalid(
-          "page of " + budget + " bytes; at most " + MAX_PAGE_BYTES + " are allowed");
-    }
+    int budget = request.getPageBytes();
     if (!request.getCollection().isEmpty()
         && (!request.getStart().isEmpty() || !request.getEnd().isEmpty() || budget != 0)) {
       throw RequestException.invalid("a scan of a collection cannot set start, end or page_bytes");
@@ -72,14 +66,13 @@ record ScanRange(
     if (!request.getCollection().isEmpty() && request.getAtRevision() != 0) {
       throw RequestException.invalid("only keys can be read at a past revision, not a collection");
     }
-    long limit = Integer.toUnsignedLong(request.getLimit());
     return new ScanRange(
         group,
         request.getCollection(),
         bound(request.getStart()),
         bound(request.getEnd()),
-        (int) Math.min(limit, Integer.MAX_VALUE),
-        budget == 0 ? DEFAULT_PAGE_BYTES : (int) budget,
+        RequestException.checkCount("limit", request.getLimit(), 0, Integer.MAX_VALUE),
+        RequestException.checkCount("page_bytes", budget, DEFAULT_PAGE_BYTES, MAX_PAGE_BYTES),
         request.getKeysOnly(),
         request.getDescending() && !request.getCountOnly(),
         request.getCountOnly(),
@@ -188,18 +181,12 @@ record ScanRange(
             .setPage(from.toByteString())
             .setVectors(true)
             .setIdsOnly(keysOnly);
-    try {
-      DocumentList found = view.query(query.build(), () -> {}).getDocuments();
-      var lookup = ListCollections.newBuilder().setName(collection).build();
-      return new Slice(
-          ScanPage.newBuilder()
-              .addAllDocuments(found.getDocumentsList())
-              .setCollection(view.collections(lookup, SearchIndex.NONE).getCollections(0)),
-          Bytes.copyOf(found.getNextPage()));
-    } catch (InvalidCommandException e) {
-      throw RequestException.invalid(String.valueOf(e.getMessage()));
-    } catch (NoSuchCollectionException e) {
-      throw RequestException.notFound(String.valueOf(e.getMessage()));
-    }
+    DocumentList found = view.query(query.build(), () -> {}).getDocuments();
+    var lookup = ListCollections.newBuilder().setName(collection).build();
+    return new Slice(
+        ScanPage.newBuilder()
+            .addAllDocuments(found.getDocumentsList())
+            .setCollection(view.collections(lookup, SearchIndex.NONE).getCollections(0)),
+        Bytes.copyOf(found.getNextPage()));
   }
 }

@@ -1,7 +1,6 @@
 package io.quorate.server.request.read;
 
 import io.quorate.command.Bytes;
-import io.quorate.document.NoSuchCollectionException;
 import io.quorate.document.SearchIndex;
 import io.quorate.engine.StateView;
 import io.quorate.proto.v1.ReadReply;
@@ -9,7 +8,6 @@ import io.quorate.proto.v1.Usage;
 import io.quorate.proto.v1.UsageRequest;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestContext;
-import io.quorate.server.api.RequestException;
 import java.time.Duration;
 
 /** Measures keys or documents for a limited time, and returns a token with which to continue. */
@@ -21,11 +19,7 @@ record UsageQuery(UsageRequest request, RequestContext call) implements ReadQuer
     Deadline pageEnd = Deadline.after(call.deadline().remaining().dividedBy(2)).atMost(PAGE_TIME);
     var counter = new PrefixCounter(request, pageEnd::isPast);
     Bytes end = Bytes.copyOf(request.getPrefix()).prefixEnd();
-    try {
-      view.sizes(request.getCollection(), counter.start(), end, counter);
-    } catch (NoSuchCollectionException e) {
-      throw RequestException.notFound(String.valueOf(e.getMessage()));
-    }
+    view.sizes(request.getCollection(), counter.start(), end, counter);
     Usage usage = counter.finish();
     call.memory().grow(2L * usage.getSerializedSize());
     reply.setUsage(usage);

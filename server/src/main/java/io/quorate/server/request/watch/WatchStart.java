@@ -38,11 +38,8 @@ sealed interface WatchStart {
         yield new AtCursor(cursor);
       }
       case START_REVISION -> {
-        if (request.getStartRevision() < 1) {
-          throw RequestException.invalid(
-              "the start revision must be from 1 to %d, but is %s; to start at the current state, omit it"
-                  .formatted(Long.MAX_VALUE, Long.toUnsignedString(request.getStartRevision())));
-        }
+        RequestException.checkRange(
+            "start_revision", request.getStartRevision(), 1, Long.MAX_VALUE);
         // Revision 1 is the empty store, which no write has.
         yield new AfterRevision(Math.max(1, request.getStartRevision() - 1));
       }
