@@ -252,9 +252,9 @@ final class HttpRequestExchange {
     if (!layout.hasBody() && (route.kind() == Route.Kind.UNVERSIONED || !hasContent())) {
       return call(route, decoder, null, caller, slot);
     }
-    return (hasNoBody()
-            ? CompletableFuture.completedFuture(NO_FIELDS)
-            : readBody(route, layout, caller))
+    return (hasContent()
+            ? readBody(route, layout, caller)
+            : CompletableFuture.completedFuture(NO_FIELDS))
         .thenCompose(
             body -> {
               memory.grow(BODY_COPIES * body.length);
@@ -353,20 +353,11 @@ final class HttpRequestExchange {
     return request.getLength() > 0 || request.getHeaders().contains(HttpHeader.TRANSFER_ENCODING);
   }
 
-  private boolean hasNoBody() {
-    return !hasContent() && !request.getHeaders().contains(HttpHeader.CONTENT_TYPE);
-  }
-
+  /** Reads the body. An empty one stands for an empty object, whatever its type. */
   private CompletableFuture<byte[]> readBody(
       Route<?, ?> route, RequestLayout layout, Caller caller) {
-    String type = request.getHeaders().get(HttpHeader.CONTENT_TYPE);
-    boolean isJson = type != null && type.split(";", 2)[0].strip().equalsIgnoreCase(JSON);
-    // Some clients send a request without a body as an empty chunked one, which has no type.
-    if (!isJson && layout.hasBody()) {
-      throw new HttpException(
-          415,
-          ErrorCode.INVALID_ARGUMENT,
-          "the request body must be JSON with Content-Type " + JSON + "; found " + type);
+    if (layout.hasBody() && request.getLength() > 0) {
+      requireJson();
     }
     if (request.getLength() > config.maxBodyBytes()) {
       throw HttpException.tooLarge(config.maxBodyBytes());
@@ -379,7 +370,27 @@ final class HttpRequestExchange {
             isNonBlocking(route) ? InvocationType.NON_BLOCKING : InvocationType.BLOCKING);
     body.run();
     failRequestUnlessDone(body);
-    return body;
+    // Some clients send a request without a body as an empty chunked one.
+    return !layout.hasBody() || request.getLength() > 0
+        ? body
+        : body.thenApply(
+            bytes -> {
+              if (bytes.length == 0) {
+                return NO_FIELDS;
+              }
+              requireJson();
+              return bytes;
+            });
+  }
+
+  private void requireJson() {
+    String type = request.getHeaders().get(HttpHeader.CONTENT_TYPE);
+    if (type == null || !type.split(";", 2)[0].strip().equalsIgnoreCase(JSON)) {
+      throw new HttpException(
+          415,
+          ErrorCode.INVALID_ARGUMENT,
+          "the request body must be JSON with Content-Type " + JSON + "; found " + type);
+    }
   }
 
   /**

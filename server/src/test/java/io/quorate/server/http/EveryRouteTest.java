@@ -1,11 +1,13 @@
 package io.quorate.server.http;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.proto.v1.NodeStatus;
 import java.io.IOException;
+import java.io.InputStream;
 import java.math.BigInteger;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -89,6 +91,42 @@ class EveryRouteTest {
       }
     }
     assertTrue(fields > 30, "only " + fields + " fields");
+  }
+
+  @Test
+  void anEmptyBodyMeansAnEmptyObjectWhateverItsType() throws Exception {
+    var chunked = BodyPublishers.ofInputStream(InputStream::nullInputStream);
+    for (Operation operation : operations) {
+      if (operation.body().isMissingNode()) {
+        continue;
+      }
+      String method = operation.method;
+      String path = operation.path;
+      Response expected = send(method, path, BodyPublishers.ofString("{}"), "Content-Type", JSON);
+      assertEquals(expected, send(method, path, chunked), path);
+      for (String type : List.of(JSON, "application/x-www-form-urlencoded", "text/plain")) {
+        for (BodyPublisher empty : List.of(BodyPublishers.noBody(), chunked)) {
+          assertEquals(expected, send(method, path, empty, "Content-Type", type), path);
+        }
+      }
+    }
+  }
+
+  @Test
+  void aFormCannotSendABodyOrAnEmptyRequestFromAnotherSite() throws Exception {
+    String path = "/replication/promote";
+    var chunked = BodyPublishers.fromPublisher(BodyPublishers.ofString("{}"));
+    assertEquals(415, send("POST", path, chunked, "Content-Type", "text/plain").status);
+    var empty = BodyPublishers.noBody();
+    assertEquals(200, send("POST", path, empty, "Content-Type", "text/plain").status);
+    assertEquals(
+        403,
+        send("POST", path, empty, "Content-Type", "text/plain", "Origin", "http://evil.test")
+            .status);
+    assertEquals(
+        403,
+        send("POST", path, empty, "Content-Type", "text/plain", "Sec-Fetch-Site", "cross-site")
+            .status);
   }
 
   private static void assertOutOfRange(
