@@ -156,8 +156,9 @@ public final class Bootstrap {
       Thread.sleep(10);
     }
     while (true) {
-      switch (state.decide(
-          identity.enteredGroup().isPresent() ? Map.of() : queryMembers(HELLO_TIMEOUT))) {
+      Map<String, BootstrapState.TimedReply> replies =
+          identity.enteredGroup().isPresent() ? Map.of() : queryMembers(HELLO_TIMEOUT);
+      switch (state.decide(replies)) {
         case BootstrapDecision.Enter(var group) -> {
           confirmed = true;
           return group;
@@ -165,7 +166,7 @@ public final class Bootstrap {
         case BootstrapDecision.Fail(var message) -> throw StartupException.misconfigured(message);
         case BootstrapDecision.Wait(var message) -> reportWaiting(message);
         case BootstrapDecision.AskToJoin(var addresses) -> {
-          Optional<GroupSpec> admitted = join(addresses);
+          Optional<GroupSpec> admitted = join(addresses, replies.values());
           if (admitted.isPresent()) {
             identity.recordInitialMembers(profile.memberListWithoutOwnAddress());
             identity.enter(admitted.get());
@@ -393,7 +394,8 @@ public final class Bootstrap {
    * Sends a join request to each address in turn, because leadership may move in the meantime.
    * Returns the group from the first successful response, or empty if no member admitted this node.
    */
-  private Optional<GroupSpec> join(List<String> addresses) {
+  private Optional<GroupSpec> join(
+      List<String> addresses, Collection<BootstrapState.TimedReply> replies) {
     List<String> others =
         addresses.stream().filter(address -> !address.equals(profile.grpc())).toList();
     String message =
@@ -401,6 +403,15 @@ public final class Bootstrap {
             + String.join(", ", others)
             + ". If this node was the primary, or the primary is permanently lost, run `quorate"
             + " failover`";
+    for (BootstrapState.TimedReply hello : replies) {
+      // A leader that responds at a configured address needs no failover.
+      Identity member = hello.reply().getSelf();
+      if (member.getGrpc().equals(hello.reply().getLeaderGrpc())) {
+        message =
+            "the leader %1$s is running, but has not admitted this node at its advertised address %2$s. If this node cannot reach it there, set advertise_host on %1$s and restart it"
+                .formatted(member.getName(), member.getGrpc());
+      }
+    }
     for (String address : others) {
       Optional<JoinReply> reply = awaitReply(client.join(address, joinRequest(), JOIN_TIMEOUT));
       if (reply.isPresent() && reply.get().hasGroup()) {

@@ -117,6 +117,29 @@ class BootstrapTest {
   }
 
   @Test
+  void advisesNoFailoverIfTheLeaderRespondsButAdvertisesAnUnreachableAddress() {
+    var primary = BootstrapDecisionTest.profile("n1");
+    var group = new GroupSpec("g", 1, List.of(GroupSpec.Member.of(primary.address("id-n1"), true)));
+    var self = primary.identity("id-n1", false).toBuilder().setGroup(group.toProto());
+    var reply = HelloReply.newBuilder().setSelf(self.setGrpc("127.0.0.1:7400"));
+    HelloReply withoutLeader = reply.build();
+    network.onHello("n1:0", _ -> reply.setLeaderGrpc("127.0.0.1:7400").build());
+    Node n2 = new Node(BootstrapDecisionTest.profile("n2", "n1", "n2"), "id-n2");
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      Future<GroupSpec> started = threads.submit(n2.bootstrap::run);
+      try {
+        await().until(() -> n2.bootstrap.reason().contains("127.0.0.1:7400"));
+        assertTrue(n2.bootstrap.reason().contains("set advertise_host on n1"));
+        assertFalse(n2.bootstrap.reason().contains("failover"));
+        network.onHello("n1:0", _ -> withoutLeader);
+        await().until(() -> n2.bootstrap.reason().contains("quorate failover"));
+      } finally {
+        started.cancel(true);
+      }
+    }
+  }
+
+  @Test
   void namesTheMembersWhoseHostNamesDoNotResolve() {
     Node n1 = new Node(BootstrapDecisionTest.profile("n1", "n1", "n2", "n3"), "id-n1");
     network.unresolved.add("n3:0");
