@@ -40,6 +40,7 @@ class UsageIT {
     }
     client.kv().delete("overwritten");
     assertEquals(0, json("usage overwritten").at("/keys/count").asLong(-1));
+    assertTrue(run("usage").err().contains("The logs keep recent writes"));
     // A snapshot links the files of the state, which takes no space.
     Path link = Files.createLink(node.data().resolve("link"), node.data().resolve("FORMAT"));
     await()

@@ -47,6 +47,9 @@ import picocli.CommandLine.Parameters;
     },
     footer = {"", "Examples:", "  quorate usage", "  quorate usage tenants/ --depth 1 --limit 100"})
 public final class UsageCommand extends ClientCommand {
+  /** Logs of this size need no explanation, even if there is hardly any data. */
+  private static final long SMALL_LOGS_BYTES = 32 << 20;
+
   @Parameters(
       arity = "0..1",
       paramLabel = "PREFIX",
@@ -167,7 +170,19 @@ public final class UsageCommand extends ClientCommand {
           SizeFormat.of(disk.getAvailableBytes()));
     }
     show("disks", disks, table);
+    if (!output().json() && disks.stream().anyMatch(UsageCommand::isMostlyLogs)) {
+      output()
+          .note(
+              "The logs keep recent writes, even if they were overwritten or deleted, up to"
+                  + " change_log.bytes and raft.log_retention_bytes. `quorate top --sort bytes`"
+                  + " shows who is writing now; earlier writes are not counted by client.");
+    }
     failures.forEach((address, e) -> omit("the disk of " + address, e));
+  }
+
+  private static boolean isMostlyLogs(DirectoryUsage disk) {
+    return disk.getChangeLogBytes() + disk.getRaftLogBytes()
+        > Math.max(disk.getStateBytes(), SMALL_LOGS_BYTES);
   }
 
   private void showKeys(QuorateClient client, ByteString start) {
