@@ -1,8 +1,12 @@
 import io.quorate.client.KeyValue;
 import io.quorate.client.Leadership;
 import io.quorate.client.Op;
+import io.quorate.client.OutcomeUnknownException;
+import io.quorate.client.OverloadedException;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateTimeoutException;
 import io.quorate.client.Transaction;
+import io.quorate.client.UnavailableException;
 import io.quorate.client.recipes.LeaderSelector;
 import io.quorate.client.recipes.PrefixCache;
 import java.time.Duration;
@@ -39,8 +43,16 @@ class Service {
     while (true) {
       var greeting = config.get("demo/config/greeting").map(KeyValue::valueString).orElse("hello");
       var report = Op.put("demo/report", greeting + " from " + name);
-      // The guard makes the write fail if another instance has taken over in the meantime.
-      client.kv().transaction(Transaction.when(leadership.guard()).then(report));
+      try {
+        // The guard makes the write fail if another instance has taken over in the meantime.
+        client.kv().transaction(Transaction.when(leadership.guard()).then(report));
+      } catch (QuorateTimeoutException
+          | UnavailableException
+          | OverloadedException
+          | OutcomeUnknownException e) {
+        // An exception would end the job, and so move the leadership after a brief outage.
+        System.out.println(name + ": the report may not have been written: " + e.getMessage());
+      }
       Thread.sleep(500);
     }
   }
