@@ -41,9 +41,9 @@ function Dashboard({ cluster: { status, stale, localOnly }, params }) {
     <div class=${classes("stack", stale && "overview-stale")}>
       ${complete && html`<${Summary} status=${status} elections=${elections} stale=${stale} />`}
       <${Warnings} status=${status} />
-      <${Card} title="Topology" flush><${Topology} rows=${rows} /><//>
       ${complete && html`<${Activity} status=${status} elections=${elections} params=${params} />`}
       <${Card} title="Nodes" flush><${NodeTable} rows=${rows} /><//>
+      <${Card} title="Topology" flush><${Topology} rows=${rows} /><//>
     </div>
   `;
 }
@@ -62,7 +62,7 @@ function describe({ mode, replication, nodes, mirrors }) {
 }
 
 function Warnings({ status }) {
-  // During an outage, the banner above the page and the topology show the unreachable nodes.
+  // During an outage, the banner above the page and the table show the unreachable nodes.
   const nodes = status.nodes.filter((node) => node.reachable || status.writable);
   const warnings = [...status.warnings, ...nodes.flatMap(nodeWarnings)];
   if (warnings.length === 0) return null;

@@ -134,7 +134,8 @@ const VALUE_COLUMNS = [
     cell: (item) => html`
       <code>${item.collection && `${item.collection}/`}${item.key ?? item.key_base64}</code>${" "}
       ${item.key === undefined && html`<${Badge}>Base64<//>`}
-      ${item.collection && html`<${Badge}>Document<//>`} ${item.lease_id && html`<${Badge}>Leased<//>`}
+      ${item.collection && html`<${Badge}>Document<//>`}
+      ${item.lease_id && html`<${Badge}>Leased<//>`}
       ${item.uncommitted && html`<${Badge}>Never committed<//>`}
     `,
   },

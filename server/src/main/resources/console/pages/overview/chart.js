@@ -156,7 +156,8 @@ function drawMarkers(plot, markers, color) {
   ctx.save();
   Object.assign(ctx, { strokeStyle: color, fillStyle: color, lineWidth: scale });
   Object.assign(ctx, { font: `${11 * scale}px ${FONT}`, textAlign: "right", textBaseline: "top" });
-  ctx.setLineDash([2 * scale, 3 * scale]);
+  // The line is solid, because dashes mean p99.
+  ctx.setLineDash([]);
   for (const { time, label } of markers) {
     const x = Math.round(plot.valToPos(time, "x", true));
     if (x < bbox.left || x > bbox.left + bbox.width) continue;
