@@ -57,6 +57,19 @@
       <groupId>io.grpc</groupId>
       <artifactId>grpc-services</artifactId>
     </dependency>
+    <!-- Without this, gRPC would give an embedded node a version that is meant for protobuf 3. -->
+    <dependency>
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java-util</artifactId>
+      <scope>runtime</scope>
+      <exclusions>
+        <!-- quorate-proto supplies a newer version. -->
+        <exclusion>
+          <groupId>com.google.code.gson</groupId>
+          <artifactId>gson</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <!-- Without this, gRPC would give an embedded node Guava's Android flavor. -->
     <dependency>
       <groupId>com.google.guava</groupId>

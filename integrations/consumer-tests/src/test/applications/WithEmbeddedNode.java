@@ -17,5 +17,10 @@ public class WithEmbeddedNode {
       System.out.println("read " + replica.client().kv().get("key").valueString().orElseThrow());
       System.out.println("lag: " + replica.replicationLag().entries());
     }
+    try {
+      Quorate.embedded().set("backup.repository", "s3://bucket/prefix").start().close();
+    } catch (RuntimeException e) {
+      System.out.println(e.getMessage());
+    }
   }
 }

@@ -193,10 +193,23 @@ class ClassPathsIT {
     assertThat(files).isNotEmpty().filteredOn(file -> !seen.add(file)).isEmpty();
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"embedded", "testkit"})
+  void aNodeHasOneVersionOfProtobufAndNoOptionalLibrary(String project) throws IOException {
+    assertThat(classPath(project)).doesNotContain("awssdk", "opentelemetry-sdk");
+    assertThat(
+            jars(project).stream()
+                .filter(jar -> jar.getFileName().toString().startsWith("protobuf-java"))
+                .map(jar -> jar.getParent().getFileName())
+                .distinct())
+        .hasSize(1);
+  }
+
   @Test
   void anEmbeddedNodeWorksAndLeavesLogbackUnconfigured() throws Exception {
     assertThat(run(Programs.java(), "embedded", "WithEmbeddedNode"))
-        .contains("INFO is enabled: true", "read hello", "lag: OptionalLong");
+        .contains("INFO is enabled: true", "read hello", "lag: OptionalLong")
+        .contains("backup.repository: requires software.amazon.awssdk:apache5-client and");
   }
 
   @Test

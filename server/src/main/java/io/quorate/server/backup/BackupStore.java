@@ -13,6 +13,7 @@ import io.quorate.server.backup.repository.S3Repository;
 import io.quorate.server.backup.repository.ScratchDirectory;
 import io.quorate.server.config.BackupSettings;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.OptionalLibrary;
 import io.quorate.server.replication.snapshot.Throttle;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.CorruptStateException;
@@ -126,7 +127,8 @@ public final class BackupStore {
    */
   public static BackupStore open(String location, @Nullable Path keyFile, ProgressListener progress)
       throws IOException {
-    return open(location, keyFile, progress, S3Repository::of);
+    // A method reference would link the class even for a directory, and so need the AWS SDK.
+    return open(location, keyFile, progress, bucket -> S3Repository.of(bucket));
   }
 
   public static BackupStore open(
@@ -138,6 +140,9 @@ public final class BackupStore {
     if (!location.startsWith("s3://") && OTHER_SCHEME.matcher(location).find()) {
       throw new IllegalArgumentException(
           "\"%s\" is neither a directory nor s3://BUCKET/PREFIX".formatted(location));
+    }
+    if (location.startsWith("s3://") && OptionalLibrary.S3.problem().isPresent()) {
+      throw RequestException.refused(location + " " + OptionalLibrary.S3.problem().orElseThrow());
     }
     Repository repository =
         location.startsWith("s3://")

@@ -72,6 +72,15 @@ final class ConfigValidator {
     validator.checkArchive();
     validator.checkEmbedder();
     validator.checkEtcd();
+    validator.checkLibrary(BackupSettings.REPOSITORY, "s3://", OptionalLibrary.S3);
+    validator.checkLibrary(MirrorSettings.REPOSITORY, "s3://", OptionalLibrary.S3);
+    validator.checkLibrary(MonitoringSettings.TRACING_ENDPOINT, "http", OptionalLibrary.TRACING);
+  }
+
+  private void checkLibrary(Setting<String> key, String scheme, OptionalLibrary library) {
+    if (areResolved(key) && get(key).regionMatches(true, 0, scheme, 0, scheme.length())) {
+      library.problem().ifPresent(problem -> addProblem(key, problem));
+    }
   }
 
   private void checkArchive() {

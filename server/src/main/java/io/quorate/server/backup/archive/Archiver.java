@@ -192,7 +192,7 @@ public final class Archiver implements AutoCloseable {
             config.get(BackupSettings.REPOSITORY),
             BackupStore.keyFile(config),
             ProgressListener.NONE,
-            S3Repository::withShortTimeouts);
+            bucket -> S3Repository.withShortTimeouts(bucket));
     if (!store.repository().isInitialized() && !isMarkedUsed(source)) {
       store.repository().lock(Repository.Operation.BACKUP).close();
     }
