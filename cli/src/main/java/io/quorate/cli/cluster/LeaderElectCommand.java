@@ -10,12 +10,12 @@ import io.quorate.client.ReplicationMode;
 import io.quorate.harness.text.DurationFormat;
 import io.quorate.json.Json;
 import io.quorate.proto.v1.IsolateLeaderReply;
+import io.quorate.server.api.InRange;
 import io.quorate.text.TermFormat;
 import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import io.quorate.server.api.InRange;
 import picocli.CommandLine.Option;
 
 @Command(

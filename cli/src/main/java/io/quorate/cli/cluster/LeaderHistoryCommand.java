@@ -5,6 +5,7 @@ import io.quorate.client.Election;
 import io.quorate.client.QuorateClient;
 import io.quorate.harness.text.Table;
 import io.quorate.proto.v1.ElectionList;
+import io.quorate.server.api.InRange;
 import io.quorate.text.TermFormat;
 import java.time.Duration;
 import java.time.Instant;
@@ -15,7 +16,6 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
-import io.quorate.server.api.InRange;
 import picocli.CommandLine.Option;
 
 @Command(

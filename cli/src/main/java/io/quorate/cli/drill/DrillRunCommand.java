@@ -11,6 +11,7 @@ import io.quorate.harness.drill.ReportText;
 import io.quorate.harness.local.LocalCluster;
 import io.quorate.harness.text.Table;
 import io.quorate.json.Json;
+import io.quorate.server.api.InRange;
 import io.quorate.text.SpellingSuggestions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,7 +29,6 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import io.quorate.server.api.InRange;
 import picocli.CommandLine.Parameters;
 
 /**

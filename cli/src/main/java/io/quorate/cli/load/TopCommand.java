@@ -27,6 +27,7 @@ import io.quorate.proto.v1.TopRequest;
 import io.quorate.proto.v1.WatchGroup;
 import io.quorate.proto.v1.WatchList;
 import io.quorate.proto.v1.WatchesRequest;
+import io.quorate.server.api.InRange;
 import io.quorate.server.request.load.LoadTracker;
 import java.time.Duration;
 import java.time.Instant;
@@ -42,7 +43,6 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import io.quorate.server.api.InRange;
 import picocli.CommandLine.Parameters;
 
 @Command(

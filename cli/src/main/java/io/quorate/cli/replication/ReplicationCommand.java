@@ -5,10 +5,10 @@ import io.quorate.cli.ExitCode;
 import io.quorate.client.DataLoss;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ReplicationMode;
+import io.quorate.server.api.InRange;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import io.quorate.server.api.InRange;
 import picocli.CommandLine.Parameters;
 
 @Command(

@@ -14,6 +14,7 @@ import io.quorate.proto.v1.PromoteReplicaRequest;
 import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.ReplicationSettings;
 import io.quorate.proto.v1.ReplicationSummary;
+import io.quorate.server.api.InRange;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.http.route.AdminRequestExecutor;
 import io.quorate.server.http.route.JsonFields;
@@ -27,7 +28,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import io.quorate.server.api.InRange;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -120,12 +120,12 @@ public record ReplicationRoutes(AdminRequestExecutor admin, String bindAddress, 
       @JsonPropertyDescription("the role of this node: master or replica") String role,
       @Nullable String bindAddress,
       @Nullable String masterAddress,
-      @JsonPropertyDescription("the heartbeat interval in seconds")
-          @InRange @Nullable Integer heartbeatInterval,
-      @JsonPropertyDescription("the number of operations to retain in the replication log")
-          @InRange @Nullable Integer logSize,
-      @JsonPropertyDescription("the reconnect interval in seconds")
-          @InRange @Nullable Integer reconnectInterval) {}
+      @JsonPropertyDescription("the heartbeat interval in seconds") @InRange
+          @Nullable Integer heartbeatInterval,
+      @JsonPropertyDescription("the number of operations to retain in the replication log") @InRange
+          @Nullable Integer logSize,
+      @JsonPropertyDescription("the reconnect interval in seconds") @InRange
+          @Nullable Integer reconnectInterval) {}
 
   record Reply(boolean success, String role, String message) {}
 

@@ -51,8 +51,8 @@ public record AdminRequestExecutor(
 
   /**
    * Copies the fields of a route to the fields of the same name in an entry's request. A number
-   * must have the Java type of its counterpart. Only {@code node} need not have a
-   * counterpart, because it may select the node that serves the request.
+   * must have the Java type of its counterpart. Only {@code node} need not have a counterpart,
+   * because it may select the node that serves the request.
    */
   @SuppressWarnings("unchecked") // A message's builder builds a message of the same type.
   public <Q extends Message> Q toRequest(AdminCall<Q, ?> entry, Record fields) {

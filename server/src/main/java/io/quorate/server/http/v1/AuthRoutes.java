@@ -21,6 +21,7 @@ import io.quorate.proto.v1.RoleBinding;
 import io.quorate.proto.v1.UserLimits;
 import io.quorate.proto.v1.WhoAmIReply;
 import io.quorate.proto.v1.WhoAmIRequest;
+import io.quorate.server.api.InRange;
 import io.quorate.server.http.route.AdminRequestExecutor;
 import io.quorate.server.http.route.ApiCall;
 import io.quorate.server.http.route.HttpException;
@@ -33,7 +34,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
-import io.quorate.server.api.InRange;
 import org.jspecify.annotations.Nullable;
 
 /** Defines the endpoints under {@code /v1/auth}, which manage users, roles and tokens. */

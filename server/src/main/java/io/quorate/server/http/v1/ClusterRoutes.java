@@ -23,6 +23,7 @@ import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.ReplicationModeStatus;
 import io.quorate.proto.v1.ReplicationSummary;
 import io.quorate.server.api.ClusterActivity;
+import io.quorate.server.api.InRange;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.http.route.AdminRequestExecutor;
 import io.quorate.server.http.route.ApiCall;
@@ -32,7 +33,6 @@ import io.quorate.server.http.route.Route.NoParameters;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import io.quorate.server.api.InRange;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -193,7 +193,9 @@ public record ClusterRoutes(AdminRequestExecutor admin) {
   private CompletableFuture<ClusterActivity> activity(Activity request, ApiCall call) {
     long limit = ClusterActivity.RETENTION.toMillis();
     long windowMs =
-        request.windowMs == null ? limit : RequestException.checkRange("window_ms", request.windowMs, 1, limit);
+        request.windowMs == null
+            ? limit
+            : RequestException.checkRange("window_ms", request.windowMs, 1, limit);
     admin.requireServing().run();
     return admin.services().activity(Duration.ofMillis(windowMs), call.context().deadline());
   }

@@ -5,11 +5,11 @@ import static io.quorate.server.admin.AdminCallTable.TOP;
 import static io.quorate.server.admin.AdminCallTable.WATCHES;
 
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import io.quorate.server.api.InRange;
 import io.quorate.server.http.route.AdminRequestExecutor;
 import io.quorate.server.http.route.Route;
-import java.util.List;
-import io.quorate.server.api.InRange;
 import io.quorate.server.request.load.LoadTracker;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Defines the endpoints that show which clients cause the cluster's load. */

@@ -27,6 +27,7 @@ import io.quorate.proto.v1.ReplicationSettings;
 import io.quorate.proto.v1.RollbackList;
 import io.quorate.proto.v1.RolledBackRecord;
 import io.quorate.server.admin.AdminCall;
+import io.quorate.server.api.InRange;
 import io.quorate.server.config.LogLevel;
 import io.quorate.server.http.route.AdminRequestExecutor;
 import io.quorate.server.http.route.ApiCall;
@@ -39,7 +40,6 @@ import io.quorate.server.logging.ProcessLogLevel;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import io.quorate.server.api.InRange;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,10 +65,12 @@ public record NodeRoutes(AdminRequestExecutor admin) {
       @JsonPropertyDescription("the node's role: primary or replica") String role,
       @Nullable String bindAddress,
       @Nullable String primaryAddress,
-      @JsonPropertyDescription("a multiple of 1000") @InRange(min = 1000) @Nullable Integer heartbeatIntervalMs,
-      @JsonPropertyDescription("the number of operations to retain for lagging replicas")
-          @InRange @Nullable Integer logSize,
-      @JsonPropertyDescription("a multiple of 1000") @InRange(min = 1000) @Nullable Integer reconnectIntervalMs) {}
+      @JsonPropertyDescription("a multiple of 1000") @InRange(min = 1000)
+          @Nullable Integer heartbeatIntervalMs,
+      @JsonPropertyDescription("the number of operations to retain for lagging replicas") @InRange
+          @Nullable Integer logSize,
+      @JsonPropertyDescription("a multiple of 1000") @InRange(min = 1000)
+          @Nullable Integer reconnectIntervalMs) {}
 
   record SetLogLevel(@JsonPropertyDescription(NODE) String node, LogLevel level) {}
 
@@ -224,10 +226,7 @@ public record NodeRoutes(AdminRequestExecutor admin) {
 
   private CompletableFuture<RollbackPage> rollback(RollbackName request, ApiCall call) {
     long from = request.page == null ? 0 : JsonFields.parseUnsigned("page", request.page);
-    var read =
-        ReadRollbackRequest.newBuilder()
-            .setName(request.name)
-            .setFrom(from);
+    var read = ReadRollbackRequest.newBuilder().setName(request.name).setFrom(from);
     return admin
         .onNodeOrForward(request.node, READ_ROLLBACK, read.build(), call)
         .thenApply(RollbackPage::of);
