@@ -55,10 +55,6 @@ public final class StatusService {
     this.probe = probe;
   }
 
-  public NodeStatus local() {
-    return local.get();
-  }
-
   /**
    * Returns how many more voters can fail before writes stop, judging only by the responses to this
    * leader's heartbeats and probes. Contacts no other node, and returns 0 unless this node is the
