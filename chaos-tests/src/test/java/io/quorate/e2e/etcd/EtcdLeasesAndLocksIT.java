@@ -30,6 +30,7 @@ import io.quorate.etcd.proto.TxnRequest;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.WriteReply;
+import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestException;
@@ -58,7 +59,7 @@ class EtcdLeasesAndLocksIT {
 
   /** A write that the test submits and answers itself. */
   private record HeldWrite(
-      String client, Supplier<WriteReply> submit, CompletableFuture<WriteReply> reply) {
+      ClientKey client, Supplier<WriteReply> submit, CompletableFuture<WriteReply> reply) {
     void release() {
       reply.complete(submit.get());
     }
@@ -270,7 +271,7 @@ class EtcdLeasesAndLocksIT {
     String txn = "{'success':[{'request_range':{'key':'YWFh','range_end':'YWFi'}}]}";
     var request = EtcdCluster.post(SHARED.get(), SHARED.get().node(1), "/v3/kv/txn", txn).build();
     try (var http = HttpClient.newHttpClient();
-        var load = RequestMemoryLimiter.ofThisProcess().open("other")) {
+        var load = RequestMemoryLimiter.ofThisProcess().open(ClientKey.UNIDENTIFIED)) {
       assertEquals(200, http.send(request, BodyHandlers.discarding()).statusCode());
       afterRead = () -> load.resize(Runtime.getRuntime().maxMemory());
       assertEquals(429, http.send(request, BodyHandlers.discarding()).statusCode());

@@ -68,25 +68,21 @@ public record Caller(
   }
 
   /**
-   * Returns the name under which the caller shares a node's capacity with others: its user or,
-   * without access control, the address of its connection.
+   * Returns the key under which the caller shares a node's capacity with others: its user or,
+   * without access control, its connection.
    */
-  public String client() {
-    return principal.user().isEmpty() ? clientAddress() : principal.user();
+  public ClientKey client() {
+    return ClientKey.of(principal.user(), clientAddress());
   }
 
-  /**
-   * Returns the owner to which per-client limits charge this request: {@code user NAME}, or {@code
-   * host ADDRESS} if the caller is not a user.
-   */
-  public String limitKey() {
-    String user = principal.user();
-    return user.isEmpty() ? hostKey() : "user " + user;
+  /** Returns the key for the configured limits per client, which reconnecting must not evade. */
+  public ClientKey userOrHost() {
+    return principal.user().isEmpty() ? host() : client();
   }
 
-  /** Returns {@code host ADDRESS}, the owner of the caller's connection. */
-  public String hostKey() {
-    return "host " + host(name);
+  /** Returns the key of the host that has opened the caller's connection. */
+  public ClientKey host() {
+    return new ClientKey(ClientKey.Kind.HOST, host(name));
   }
 
   private static String host(String address) {

@@ -14,27 +14,27 @@ public final class FairLimit {
   private static final int HELD_PER_FREE = 4;
 
   private final long capacity;
-  private final Map<String, Long> held = new HashMap<>();
+  private final Map<ClientKey, Long> held = new HashMap<>();
   private long used;
 
   public FairLimit(long capacity) {
     this.capacity = capacity;
   }
 
-  /** Returns whether a client, as named by {@link Caller#client}, may take a further amount. */
-  public boolean hasRoom(String client, long amount) {
+  /** Returns whether a client may take a further amount. */
+  public boolean hasRoom(ClientKey client, long amount) {
     return (heldBy(client) + amount) / HELD_PER_FREE <= capacity - used - amount;
   }
 
   /** Changes the amount that a client holds, without checking the limit. */
-  public void add(String client, long delta) {
+  public void add(ClientKey client, long delta) {
     if (delta != 0) {
       used += delta;
       held.merge(client, delta, (before, more) -> before + more == 0 ? null : before + more);
     }
   }
 
-  public long heldBy(String client) {
+  public long heldBy(ClientKey client) {
     return held.getOrDefault(client, 0L);
   }
 

@@ -104,7 +104,8 @@ public final class ReceiveBufferLimiter {
 
   /** Accounts for the received bytes of one request. Its state is guarded by the limiter. */
   public final class Buffer {
-    private final RequestMemoryLimiter.Reservation reservation = memory.open("");
+    private final RequestMemoryLimiter.Reservation reservation =
+        memory.open(ClientKey.UNIDENTIFIED);
     private final Consumer<RequestException> onEvicted;
     private long progressNanos;
     private boolean evicted;
@@ -114,7 +115,7 @@ public final class ReceiveBufferLimiter {
     }
 
     /** Charges the buffer to a client, so that the client with the most bytes is rejected first. */
-    public void chargeTo(String client) {
+    public void chargeTo(ClientKey client) {
       reservation.transferTo(client);
     }
 

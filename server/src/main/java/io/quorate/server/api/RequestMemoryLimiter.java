@@ -68,26 +68,15 @@ public final class RequestMemoryLimiter {
    * limit on request memory.
    */
   public static Reservation unlimited() {
-    return new RequestMemoryLimiter(Long.MAX_VALUE).open("");
+    return new RequestMemoryLimiter(Long.MAX_VALUE).open(ClientKey.UNIDENTIFIED);
   }
 
   /**
    * Returns an empty memory reservation for one request. The caller must close it to release the
    * memory.
-   *
-   * @param client the {@link Caller#client} to charge
    */
-  public Reservation open(String client) {
+  public Reservation open(ClientKey client) {
     return new Reservation(client);
-  }
-
-  /** Returns a reservation for a lease or a lock, which does not use the client's normal share. */
-  public Reservation openUrgent(String client) {
-    return open(urgentShare(client));
-  }
-
-  public static String urgentShare(String client) {
-    return client + " (urgent)";
   }
 
   /** Returns the number of bytes that requests have currently reserved. */
@@ -99,7 +88,7 @@ public final class RequestMemoryLimiter {
    * Returns whether unsent results, which are charged without a check, have taken a client beyond
    * the whole limit, or all clients far beyond it.
    */
-  public synchronized boolean isOverdrawn(String client) {
+  public synchronized boolean isOverdrawn(ClientKey client) {
     return all.heldBy(client) > limit || all.used() - limit > limit / 2;
   }
 
@@ -147,7 +136,7 @@ public final class RequestMemoryLimiter {
 
   /** The memory that is reserved for one request. Thread-safe. */
   public final class Reservation implements AutoCloseable {
-    private volatile String client;
+    private volatile ClientKey client;
     private volatile long bytes;
 
     /** The number of bytes that were reserved in advance and that the request has not used yet. */
@@ -157,12 +146,12 @@ public final class RequestMemoryLimiter {
     @GuardedBy("this")
     private long advance;
 
-    private Reservation(String client) {
+    private Reservation(ClientKey client) {
       this.client = client;
     }
 
     /** Charges this reservation to another client, once the caller has been identified. */
-    public synchronized void transferTo(String other) {
+    public synchronized void transferTo(ClientKey other) {
       long held = bytes;
       resize(0);
       client = other;

@@ -1,5 +1,6 @@
 package io.quorate.server.concurrent;
 
+import io.quorate.server.api.ClientKey;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class FairQueue<T extends FairQueue.Request> {
   /** An element of the queue. Its properties must not change while it is queued. */
   public interface Request {
-    String client();
+    ClientKey client();
 
     /** Returns the unique position of the request in the order of arrival. */
     long sequence();
@@ -36,7 +37,7 @@ public final class FairQueue<T extends FairQueue.Request> {
     long turn;
   }
 
-  private final Map<String, Flow> flows = new HashMap<>();
+  private final Map<ClientKey, Flow> flows = new HashMap<>();
   private final NavigableSet<Flow> schedule =
       new TreeSet<>(
           Comparator.<Flow>comparingDouble(flow -> flow.finishTime)
@@ -56,7 +57,7 @@ public final class FairQueue<T extends FairQueue.Request> {
   }
 
   /** Removes and returns the next request of an eligible client, or null if there is none. */
-  public @Nullable T poll(Predicate<String> isEligible) {
+  public @Nullable T poll(Predicate<ClientKey> isEligible) {
     Flow flow = schedule.isEmpty() ? null : schedule.first();
     while (flow != null && !isEligible.test(flow.requests.first().client())) {
       flow = schedule.higher(flow);
@@ -82,7 +83,7 @@ public final class FairQueue<T extends FairQueue.Request> {
     return true;
   }
 
-  private void reschedule(String client, Flow flow) {
+  private void reschedule(ClientKey client, Flow flow) {
     schedule.remove(flow);
     if (flow.requests.isEmpty()) {
       flows.remove(client);

@@ -3,6 +3,7 @@ package io.quorate.server.concurrent;
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.quorate.server.api.ClientKey;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +17,7 @@ public final class FairSemaphore {
   private final FairQueue<Permit> waiting = new FairQueue<>();
 
   @GuardedBy("this")
-  private final Multiset<String> holders = HashMultiset.create();
+  private final Multiset<ClientKey> holders = HashMultiset.create();
 
   @GuardedBy("this")
   private long requests;
@@ -32,7 +33,7 @@ public final class FairSemaphore {
   }
 
   /** Requests a permit, which the caller must close even if it has not been granted. */
-  public Permit request(String client) {
+  public Permit request(ClientKey client) {
     Permit permit;
     synchronized (this) {
       permit = new Permit(client, requests++);
@@ -49,7 +50,7 @@ public final class FairSemaphore {
   }
 
   private synchronized @Nullable Permit next() {
-    Multiset<String> held = holders;
+    Multiset<ClientKey> held = holders;
     Permit next =
         held.size() < permits.getAsInt()
             ? waiting.poll(client -> held.count(client) < permitsPerClient)
@@ -69,12 +70,12 @@ public final class FairSemaphore {
 
   /** A permit that has been requested. */
   public final class Permit implements FairQueue.Request, AutoCloseable {
-    private final String client;
+    private final ClientKey client;
     private final long sequence;
     private final CompletableFuture<Void> granted = new CompletableFuture<>();
     private boolean closed;
 
-    private Permit(String client, long sequence) {
+    private Permit(ClientKey client, long sequence) {
       this.client = client;
       this.sequence = sequence;
     }
@@ -87,7 +88,7 @@ public final class FairSemaphore {
     }
 
     @Override
-    public String client() {
+    public ClientKey client() {
       return client;
     }
 

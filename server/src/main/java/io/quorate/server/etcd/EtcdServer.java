@@ -191,7 +191,7 @@ public final class EtcdServer {
                   "this node is not serving; authenticate to see the reason")
               : e;
         }
-        var slot = unverifiedCalls.acquire(caller.hostKey());
+        var slot = unverifiedCalls.acquire(caller.host());
         after(ADMISSION_RETRY_MS, call)
             .execute(
                 () -> {
@@ -216,7 +216,7 @@ public final class EtcdServer {
     }
     boolean authenticated = endpoint.rule() != Rule.PUBLIC;
     if (!authenticated) {
-      closeAfter(call, unverifiedCalls.acquire(caller.hostKey()));
+      closeAfter(call, unverifiedCalls.acquire(caller.host()));
     } else if (call.method().isPassive()) {
       closeAfter(call, passiveCalls.acquire(caller.client()));
     } else {

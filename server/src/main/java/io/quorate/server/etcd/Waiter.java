@@ -13,6 +13,7 @@ import io.quorate.proto.v1.WatchResponse;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.LimitExceededException;
+import io.quorate.server.api.Priority;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.WatchApi;
@@ -50,7 +51,8 @@ final class Waiter {
   Waiter(EtcdCall call, ClientLimiter limiter) {
     this.call = call;
     this.slot = limiter.newSlot();
-    this.memory = RequestMemoryLimiter.ofThisProcess().openUrgent(call.caller().client());
+    this.memory =
+        RequestMemoryLimiter.ofThisProcess().open(call.caller().client().with(Priority.URGENT));
     NodeThreads.whenDone(call.ended(), (_, _) -> signal());
   }
 
@@ -68,7 +70,7 @@ final class Waiter {
   /** Counts the request as waiting, or throws if its client or this node has too many of those. */
   void admit() {
     if (!counted) {
-      slot.acquire(call.caller().limitKey());
+      slot.acquire(call.caller().userOrHost());
       memory.resize(memory.bytes() - BYTES);
       counted = true;
     }

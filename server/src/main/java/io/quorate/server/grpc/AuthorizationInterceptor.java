@@ -101,7 +101,7 @@ record AuthorizationInterceptor(
 
   private Authorizer.Registration openCall(Caller caller, Rule rule) {
     if (rule == PUBLIC) {
-      return healthWatches.acquire(caller.hostKey());
+      return healthWatches.acquire(caller.host());
     }
     var ofNode = (rule == AUTHENTICATED ? dataCalls : adminCalls).acquire(caller.client());
     try {
@@ -145,7 +145,7 @@ record AuthorizationInterceptor(
       }
       caller = authorizer.authorize(caller, rule, action);
       if (rule == AUTHENTICATED && !caller.isNode()) {
-        ConnectionSlots.of(call).acquire(caller.hostKey());
+        ConnectionSlots.of(call).acquire(caller.host());
       }
       // The requests of the Kv service are counted one by one, because a stream carries many.
       if (rule != PUBLIC && !KvGrpc.SERVICE_NAME.equals(method.getServiceName())) {

@@ -131,7 +131,7 @@ final class GrpcRpcCall extends RpcCall {
   @Override
   protected void onAdmitted(boolean authenticated) {
     if (authenticated) {
-      ConnectionSlots.of(call).acquire(caller().hostKey());
+      ConnectionSlots.of(call).acquire(caller().host());
     }
     InboundMemoryLimit.onExceeded(context, method.shareOf(caller()), this::fail);
   }

@@ -8,6 +8,7 @@ import io.grpc.Status;
 import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.v1.SnapshotsGrpc;
+import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.ReceiveBufferLimiter;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.rpc.AsyncCalls;
@@ -60,7 +61,7 @@ final class InboundMemoryLimit extends ServerStreamTracer {
     onExceeded(Context.current(), CallerInterceptor.caller().client(), abort);
   }
 
-  static void onExceeded(Context call, String client, Consumer<RequestException> abort) {
+  static void onExceeded(Context call, ClientKey client, Consumer<RequestException> abort) {
     InboundMemoryLimit current = KEY.get(call);
     if (current != null) {
       current.abort = abort;

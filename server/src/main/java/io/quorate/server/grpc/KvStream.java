@@ -18,6 +18,7 @@ import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.Priority;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
@@ -317,7 +318,7 @@ final class KvStream implements StreamObserver<ByteString> {
   private void admit(ByteString encoded, boolean urgent) {
     var limiter = RequestMemoryLimiter.ofThisProcess();
     RequestMemoryLimiter.Reservation memory =
-        urgent ? limiter.openUrgent(caller.client()) : limiter.open(caller.client());
+        limiter.open(caller.client().with(urgent ? Priority.URGENT : Priority.NORMAL));
     try {
       if (draining) {
         throw RequestException.unavailable("this node is shutting down");

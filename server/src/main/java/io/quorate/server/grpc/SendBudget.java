@@ -4,6 +4,7 @@ import com.google.common.cache.CacheBuilder;
 import com.google.common.cache.CacheLoader;
 import com.google.common.cache.LoadingCache;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.FairLimit;
 import io.quorate.server.concurrent.CoalescingSerialTask;
 import io.quorate.server.config.HeapShare;
@@ -25,7 +26,7 @@ final class SendBudget {
           .weakValues()
           .build(CacheLoader.from(connection -> new SendBudget(connection, UNSENT)));
 
-  private final String connection;
+  private final ClientKey connection;
 
   /** The limit that all connections share. Access requires its monitor. */
   private final FairLimit node;
@@ -37,7 +38,7 @@ final class SendBudget {
   private long bytes;
 
   SendBudget(String connection, FairLimit node) {
-    this.connection = connection;
+    this.connection = new ClientKey(ClientKey.Kind.CONNECTION, connection);
     this.node = node;
   }
 

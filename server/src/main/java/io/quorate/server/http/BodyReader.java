@@ -1,6 +1,7 @@
 package io.quorate.server.http;
 
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.ReceiveBufferLimiter;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.http.route.HttpException;
@@ -35,7 +36,7 @@ final class BodyReader extends CompletableFuture<byte[]> implements Invocable.Ta
    * @param invocationType whether the stages that depend on this future may block. If they do not,
    *     Jetty runs them on its selector thread
    */
-  BodyReader(Request request, String client, int maxBytes, InvocationType invocationType) {
+  BodyReader(Request request, ClientKey client, int maxBytes, InvocationType invocationType) {
     this.invocationType = invocationType;
     this.request = request;
     this.maxBytes = maxBytes;

@@ -2,6 +2,7 @@ package io.quorate.server.http;
 
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
+import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.http.route.HttpException;
@@ -88,7 +89,8 @@ final class ExchangeHandler extends Handler.Abstract.NonBlocking {
 
   private HttpRequestExchange begin(Request request, Response response, Callback callback) {
     inFlight.incrementAndGet();
-    RequestMemoryLimiter.Reservation memory = RequestMemoryLimiter.ofThisProcess().open("");
+    RequestMemoryLimiter.Reservation memory =
+        RequestMemoryLimiter.ofThisProcess().open(ClientKey.UNIDENTIFIED);
     return new HttpRequestExchange(
         config,
         errors,

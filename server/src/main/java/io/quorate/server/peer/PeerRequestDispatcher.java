@@ -17,8 +17,10 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.Caller;
+import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.Credentials;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.Priority;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
@@ -345,10 +347,10 @@ public final class PeerRequestDispatcher implements AutoCloseable {
                 Caller.Origin.NODE,
                 consensus.membership().nameOf(peer),
                 new Credentials.Delegated(client)));
-    String owner = client.getUser().isEmpty() ? client.getAddress() : client.getUser();
-    var limiter = RequestMemoryLimiter.ofThisProcess();
-    RequestMemoryLimiter.Reservation memory =
-        request.getUrgent() ? limiter.openUrgent(owner) : limiter.open(owner);
+    ClientKey owner = ClientKey.of(client.getUser(), client.getAddress());
+    var memory =
+        RequestMemoryLimiter.ofThisProcess()
+            .open(request.getUrgent() ? owner.with(Priority.URGENT) : owner);
     memory.grow(writes.stream().mapToLong(PeerRequestDispatcher::heapBytes).sum());
     List<CompletableFuture<ForwardResult>> results =
         AsyncCalls.callAll(

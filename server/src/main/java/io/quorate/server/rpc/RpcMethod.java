@@ -3,7 +3,8 @@ package io.quorate.server.rpc;
 import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import io.quorate.server.api.Caller;
-import io.quorate.server.api.RequestMemoryLimiter;
+import io.quorate.server.api.ClientKey;
+import io.quorate.server.api.Priority;
 import java.util.function.Consumer;
 
 /**
@@ -37,8 +38,8 @@ public record RpcMethod(
   }
 
   /** Returns the share of the node's memory and open calls that a call uses. */
-  public String shareOf(Caller caller) {
-    return urgent ? RequestMemoryLimiter.urgentShare(caller.client()) : caller.client();
+  public ClientKey shareOf(Caller caller) {
+    return caller.client().with(urgent ? Priority.URGENT : Priority.NORMAL);
   }
 
   public boolean isStreaming() {

@@ -1,6 +1,7 @@
 package io.quorate.server.security;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.FairLimit;
 import io.quorate.server.api.LimitExceededException;
 import io.quorate.server.config.ClientLimits;
@@ -60,7 +61,7 @@ public final class ClientLimiter {
    *
    * @throws LimitExceededException if the client or the node has reached its limit
    */
-  public Authorizer.Registration acquire(String client) {
+  public Authorizer.Registration acquire(ClientKey client) {
     Slot slot = newSlot();
     slot.acquire(client);
     return slot;
@@ -75,7 +76,7 @@ public final class ClientLimiter {
     return (int) held.used();
   }
 
-  private synchronized void add(String client) {
+  private synchronized void add(ClientKey client) {
     check(client, held.heldBy(client), limits.perClient(), perClientSetting);
     check("this node", held.used(), limits.total(), totalSetting);
     // Equal limits let one client, such as a proxy, use everything.
@@ -88,11 +89,11 @@ public final class ClientLimiter {
     held.add(client, 1);
   }
 
-  private synchronized void remove(String client) {
+  private synchronized void remove(ClientKey client) {
     held.add(client, -1);
   }
 
-  private void check(String owner, long count, int limit, String setting) {
+  private void check(Object owner, long count, int limit, String setting) {
     if (count >= limit) {
       throw new LimitExceededException(
           RETRY_AFTER_MS,
@@ -104,7 +105,7 @@ public final class ClientLimiter {
   /** One resource, which can start and stop counting until it is closed. Thread-safe. */
   public final class Slot implements Authorizer.Registration {
     @GuardedBy("this")
-    private @Nullable String owner;
+    private @Nullable ClientKey owner;
 
     @GuardedBy("this")
     private boolean closed;
@@ -116,7 +117,7 @@ public final class ClientLimiter {
      *
      * @throws LimitExceededException if the client or the node has reached its limit
      */
-    public synchronized void acquire(String client) {
+    public synchronized void acquire(ClientKey client) {
       if (owner == null && !closed) {
         add(client);
         owner = client;

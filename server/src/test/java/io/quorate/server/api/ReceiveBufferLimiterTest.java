@@ -1,5 +1,6 @@
 package io.quorate.server.api;
 
+import static io.quorate.server.api.ClientKeys.client;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -19,7 +20,7 @@ class ReceiveBufferLimiterTest {
 
   private ReceiveBufferLimiter.Buffer receive(String name, long bytes) {
     ReceiveBufferLimiter.Buffer buffer = limiter.open(_ -> evicted.add(name));
-    buffer.chargeTo(name);
+    buffer.chargeTo(client(name));
     buffer.grow(bytes);
     return buffer;
   }

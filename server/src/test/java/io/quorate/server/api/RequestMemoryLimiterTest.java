@@ -1,5 +1,6 @@
 package io.quorate.server.api;
 
+import static io.quorate.server.api.ClientKeys.client;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -16,8 +17,8 @@ class RequestMemoryLimiterTest {
 
   @Test
   void aRequestIsRejectedUntilOthersReleaseTheirMemory() {
-    var first = memory.open("client" + clients++);
-    var second = memory.open("client" + clients++);
+    var first = memory.open(client("client" + clients++));
+    var second = memory.open(client("client" + clients++));
     first.grow(3 * MIB);
     var rejected = assertThrows(RequestException.class, () -> second.grow(2 * MIB));
     assertEquals(ErrorCode.OVERLOADED, rejected.error().getCode());
@@ -30,42 +31,43 @@ class RequestMemoryLimiterTest {
 
   @Test
   void oneRequestMayExceedTheLimitWithoutLockingOutSmallOnes() {
-    memory.open("client" + clients++).grow(10 * MIB);
-    assertThrows(RequestException.class, () -> memory.open("client" + clients++).grow(MIB));
+    memory.open(client("client" + clients++)).grow(10 * MIB);
+    assertThrows(RequestException.class, () -> memory.open(client("client" + clients++)).grow(MIB));
     for (int i = 0; i < 1023; i++) {
-      memory.open("client" + clients++).grow(1024);
+      memory.open(client("client" + clients++)).grow(1024);
     }
-    assertThrows(RequestException.class, () -> memory.open("client" + clients++).grow(1024));
+    assertThrows(
+        RequestException.class, () -> memory.open(client("client" + clients++)).grow(1024));
   }
 
   @Test
   void aClientWithManySmallRequestsLeavesRoomForOthers() {
     assertThrows(
         RequestException.class,
-        () -> IntStream.range(0, 5000).forEach(_ -> memory.open("noisy").grow(1024)));
-    memory.open("quiet").grow(MIB / 2);
+        () -> IntStream.range(0, 5000).forEach(_ -> memory.open(client("noisy")).grow(1024)));
+    memory.open(client("quiet")).grow(MIB / 2);
   }
 
   @Test
   void memoryPressureRejectsConcurrentLargeRequestsOnly() {
     var pressure = new AtomicBoolean(true);
     var limiter = new RequestMemoryLimiter(4 * MIB, pressure::get);
-    limiter.open("client" + clients++).grow(MIB);
-    var second = limiter.open("client" + clients++);
+    limiter.open(client("client" + clients++)).grow(MIB);
+    var second = limiter.open(client("client" + clients++));
     var error = assertThrows(RequestException.class, () -> second.grow(MIB)).error();
     assertEquals(ErrorCode.OVERLOADED, error.getCode());
     assertEquals(Outcome.NOT_APPLIED, error.getOutcome());
     assertEquals(200, error.getRetryAfterMs());
     assertEquals(1, limiter.rejections());
-    limiter.open("client" + clients++).grow(1024);
+    limiter.open(client("client" + clients++)).grow(1024);
     pressure.set(false);
     second.grow(MIB);
   }
 
   @Test
   void aRepeatedAttemptReservesInAdvance() {
-    var other = memory.open("client" + clients++);
-    var read = memory.open("client" + clients++);
+    var other = memory.open(client("client" + clients++));
+    var read = memory.open(client("client" + clients++));
     read.beginAttempt();
     read.grow(MIB / 2);
     other.grow(3 * MIB);

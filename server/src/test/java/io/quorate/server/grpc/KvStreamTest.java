@@ -16,6 +16,7 @@ import io.quorate.proto.v1.Reply;
 import io.quorate.proto.v1.Request;
 import io.quorate.proto.v1.Topology;
 import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
 import java.time.Duration;
@@ -246,7 +247,7 @@ class KvStreamTest {
     TestGrpcServer.Client client = server.stream().receiveAll();
     client.send(TestGrpcServer.write(1));
     await().until(() -> server.writes.pending.size() == 1);
-    String name = server.writes.pending.getFirst().context().caller().client();
+    ClientKey name = server.writes.pending.getFirst().context().caller().client();
     var held = new ArrayList<RequestMemoryLimiter.Reservation>();
     try {
       // Take five sixths of the memory, which includes the whole allowance for small requests.

@@ -1,5 +1,6 @@
 package io.quorate.server.security;
 
+import static io.quorate.server.api.ClientKeys.client;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -16,18 +17,18 @@ class ClientLimiterTest {
         LimitExceededException.class,
         () ->
             IntStream.rangeClosed(0, limits.total())
-                .forEach(i -> limiter.acquire("client" + i % clients)));
+                .forEach(i -> limiter.acquire(client("client" + i % clients))));
     return limiter;
   }
 
   @Test
   void aFewLargeClientsLeaveRoomForAnother() {
-    filledBy(4, new ClientLimits(25, 100)).acquire("another");
+    filledBy(4, new ClientLimits(25, 100)).acquire(client("another"));
   }
 
   @Test
   void oneAddressCannotUseAllConnectionsByDefault() {
-    filledBy(1, NetworkSettings.DEFAULT_CONNECTIONS).acquire("another");
+    filledBy(1, NetworkSettings.DEFAULT_CONNECTIONS).acquire(client("another"));
   }
 
   @Test

@@ -118,7 +118,7 @@ public final class HttpConnectionLimit
   public void admit(Request request, Caller caller) {
     ClientLimiter.Slot slot = slots.get(channelOf(request));
     if (slot != null) {
-      slot.acquire(caller.hostKey());
+      slot.acquire(caller.host());
     }
   }
 

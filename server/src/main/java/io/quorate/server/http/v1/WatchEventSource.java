@@ -7,6 +7,7 @@ import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.KeyValue;
 import io.quorate.proto.v1.WatchEvent;
 import io.quorate.proto.v1.WatchResponse;
+import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.DocumentJson;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
@@ -106,7 +107,7 @@ public final class WatchEventSource implements EventSource {
       String cursor) {}
 
   WatchEventSource(
-      WatchStream stream, String client, boolean keysOnly, Consumer<WatchEventSource> onClose) {
+      WatchStream stream, ClientKey client, boolean keysOnly, Consumer<WatchEventSource> onClose) {
     this.page = RequestMemoryLimiter.ofThisProcess().open(client);
     this.stream = stream;
     this.keysOnly = keysOnly;

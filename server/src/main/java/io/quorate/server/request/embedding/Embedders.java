@@ -7,6 +7,7 @@ import io.quorate.embedding.EmbeddingClient;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
+import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.FairLimit;
 import io.quorate.server.api.RequestException;
@@ -59,7 +60,8 @@ public final class Embedders implements AutoCloseable {
    *
    * @throws RequestException with code {@code EMBEDDER_FAILED} or {@code OVERLOADED}
    */
-  List<float[]> embed(Collection collection, List<String> texts, String client, Deadline deadline) {
+  List<float[]> embed(
+      Collection collection, List<String> texts, ClientKey client, Deadline deadline) {
     String url = collection.getEmbedder().getUrl();
     count(collection, client, 1);
     try (var memory = RequestMemoryLimiter.ofThisProcess().open(client)) {
@@ -105,7 +107,7 @@ public final class Embedders implements AutoCloseable {
     }
   }
 
-  private synchronized void count(Collection collection, String client, int delta) {
+  private synchronized void count(Collection collection, ClientKey client, int delta) {
     String url = collection.getEmbedder().getUrl();
     FairLimit limit =
         calls.computeIfAbsent(url, _ -> new FairLimit(config.get(EmbedderSettings.MAX_REQUESTS)));

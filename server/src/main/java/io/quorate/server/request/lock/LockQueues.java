@@ -4,6 +4,7 @@ import io.quorate.proto.v1.Empty;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.WatchRequest;
 import io.quorate.proto.v1.WatchResponse;
+import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
@@ -83,8 +84,9 @@ final class LockQueues {
 
   private void follow(LockKeys keys, LockQueue queue) {
     RequestException failure = RequestException.unavailable("this node is stopping");
+    var owner = new ClientKey(ClientKey.Kind.LOCK, keys.holder().toStringUtf8());
     try (WatchStream stream = open(keys);
-        var memory = RequestMemoryLimiter.ofThisProcess().open(keys.holder().toStringUtf8())) {
+        var memory = RequestMemoryLimiter.ofThisProcess().open(owner)) {
       var available = new CoalescingSignal();
       stream.onAvailable(available::signal);
       while (!Thread.currentThread().isInterrupted()) {

@@ -16,6 +16,7 @@ import io.quorate.server.api.Caller;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.LimitExceededException;
 import io.quorate.server.api.LockApi;
+import io.quorate.server.api.Priority;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
@@ -85,10 +86,10 @@ public final class LockService implements LockApi, AutoCloseable {
   /** Counts a request that may wait. Any other is short, and is limited only by its memory. */
   private Registration admit(AcquireLockRequest request, Caller caller) {
     if (request.getWaitMs() > 0) {
-      return waits.acquire(caller.limitKey());
+      return waits.acquire(caller.userOrHost());
     }
     RequestMemoryLimiter.Reservation memory =
-        RequestMemoryLimiter.ofThisProcess().openUrgent(caller.client());
+        RequestMemoryLimiter.ofThisProcess().open(caller.client().with(Priority.URGENT));
     memory.grow(REQUEST_BYTES);
     return memory::close;
   }

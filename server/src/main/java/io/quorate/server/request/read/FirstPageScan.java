@@ -4,6 +4,7 @@ import io.quorate.command.Bytes;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ResponseHeader;
 import io.quorate.proto.v1.ScanPage;
+import io.quorate.server.api.Caller;
 
 /**
  * Reads the first page of a scan, after waiting until this node satisfies the requested consistency
@@ -11,7 +12,7 @@ import io.quorate.proto.v1.ScanPage;
  * without waiting. Otherwise, each page is read from the latest state with its own response header.
  */
 record FirstPageScan(
-    ScanRange range, Bytes from, boolean pinned, ScanCursorTable cursors, String client)
+    ScanRange range, Bytes from, boolean pinned, ScanCursorTable cursors, Caller owner)
     implements ReadOperation<ScanRange.Slice, ReadReply> {
   @Override
   public boolean isLongRunning() {
@@ -24,7 +25,7 @@ record FirstPageScan(
   }
 
   private ScanCursorTable.Pin pin(ReadViewHandle handle, ResponseHeader header) {
-    ScanCursorTable.Pin pin = cursors.pin(handle.view(), handle.generation(), header, client);
+    ScanCursorTable.Pin pin = cursors.pin(handle.view(), handle.generation(), header, owner);
     handle.keep();
     return pin;
   }

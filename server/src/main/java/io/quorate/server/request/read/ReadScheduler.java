@@ -5,6 +5,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.engine.ReadMeter;
 import io.quorate.engine.StateView;
 import io.quorate.proto.v1.Outcome;
+import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.FairLimit;
 import io.quorate.server.api.LimitExceededException;
 import io.quorate.server.api.RequestContext;
@@ -128,7 +129,7 @@ final class ReadScheduler implements AutoCloseable {
     return largeReads.used();
   }
 
-  private synchronized void countLargeRead(String client, int delta) {
+  private synchronized void countLargeRead(ClientKey client, int delta) {
     if (delta > 0 && !largeReads.hasRoom(client, delta)) {
       throw new LimitExceededException(
           RETRY_AFTER_MS,
@@ -141,7 +142,7 @@ final class ReadScheduler implements AutoCloseable {
   /** One read. Confined to its thread once it has started. */
   private final class Task implements ReadMeter {
     private final RequestContext call;
-    private final String client;
+    private final ClientKey client;
 
     /** The permit of {@link #smallReads}, and later that of {@link #activeReads}. */
     private Permit place;

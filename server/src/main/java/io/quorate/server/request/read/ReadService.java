@@ -290,8 +290,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
       return serve(
           options,
           call,
-          new FirstPageScan(
-              range, Bytes.EMPTY, request.getSnapshot(), cursors, call.caller().client()));
+          new FirstPageScan(range, Bytes.EMPTY, request.getSnapshot(), cursors, call.caller()));
     }
     PageToken token = PageToken.decode(request.getPage(), range);
     if (token.isPinned() && !token.node().equals(source.nodeId())) {
@@ -312,7 +311,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
             options,
             call,
             new FirstPageScan(
-                range, token.resume(), request.getSnapshot(), cursors, call.caller().client()));
+                range, token.resume(), request.getSnapshot(), cursors, call.caller()));
   }
 
   private CompletableFuture<ReadReply> readPinnedPage(
@@ -328,8 +327,8 @@ public final class ReadService implements ReadApi, AutoCloseable {
 
   /** Charges a forwarded page, which does not name its client, to the one that started the scan. */
   private static RequestContext chargeToOwner(RequestContext call, ScanCursorTable.Pin pin) {
-    call.memory().transferTo(pin.client());
-    return call.withCaller(new Caller(Caller.Origin.NODE, pin.client()));
+    call.memory().transferTo(pin.owner().client());
+    return call.withCaller(pin.owner());
   }
 
   private static ReadReply pinnedPage(

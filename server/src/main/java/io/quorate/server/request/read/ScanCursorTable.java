@@ -7,6 +7,8 @@ import io.quorate.engine.StateView;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ResponseHeader;
+import io.quorate.server.api.Caller;
+import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.storage.state.StateAccess;
@@ -64,19 +66,19 @@ final class ScanCursorTable implements AutoCloseable {
    * Keeps the given snapshot open for the later pages of a scan, and takes ownership of it. If too
    * many snapshots are open, another scan's snapshot is evicted.
    */
-  Pin pin(StateView view, long generation, ResponseHeader header, String client) {
+  Pin pin(StateView view, long generation, ResponseHeader header, Caller owner) {
     sweep();
     Pin pin;
     Optional<Pin> evicted = Optional.empty();
     synchronized (this) {
       if (pins.size() >= limits.maxCursors()) {
-        Multiset<String> held = HashMultiset.create(List.of(client));
-        pins.values().forEach(old -> held.add(old.client));
+        Multiset<ClientKey> held = HashMultiset.create(List.of(owner.client()));
+        pins.values().forEach(old -> held.add(old.owner.client()));
         evicted =
             pins.values().stream()
                 .min(
                     Comparator.comparing((Pin old) -> !old.finished)
-                        .thenComparingInt(old -> -held.count(old.client))
+                        .thenComparingInt(old -> -held.count(old.owner.client()))
                         .thenComparing(old -> old.continued)
                         .thenComparing((one, other) -> Long.signum(one.lastUsed - other.lastUsed)));
         evicted.ifPresent(old -> pins.remove(old.id));
@@ -85,7 +87,7 @@ final class ScanCursorTable implements AutoCloseable {
       do {
         id = random.nextLong();
       } while (id == 0 || pins.containsKey(id));
-      pin = new Pin(id, view, generation, header, client);
+      pin = new Pin(id, view, generation, header, owner);
       pins.put(id, pin);
     }
     timer.wakeIn(SWEEP_INTERVAL);
@@ -180,7 +182,7 @@ final class ScanCursorTable implements AutoCloseable {
     private final long id;
     private final long generation;
     private final ResponseHeader header;
-    private final String client;
+    private final Caller owner;
     private final StateView view;
     private boolean reading; // guarded by this
     private boolean closed; // guarded by this
@@ -189,9 +191,9 @@ final class ScanCursorTable implements AutoCloseable {
     private volatile boolean continued;
     private volatile boolean finished;
 
-    private Pin(long id, StateView view, long generation, ResponseHeader header, String client) {
+    private Pin(long id, StateView view, long generation, ResponseHeader header, Caller owner) {
       this.id = id;
-      this.client = client;
+      this.owner = owner;
       this.view = view;
       this.generation = generation;
       this.header = header;
@@ -205,8 +207,8 @@ final class ScanCursorTable implements AutoCloseable {
       return header;
     }
 
-    String client() {
-      return client;
+    Caller owner() {
+      return owner;
     }
 
     PageToken token(ScanRange range, Bytes resume) {

@@ -2,6 +2,7 @@ package io.quorate.server.request.watch;
 
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
+import io.quorate.server.api.ClientKey;
 import io.quorate.server.concurrent.FairSemaphore;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.HeapShare;
@@ -64,7 +65,7 @@ final class PageLoader implements AutoCloseable {
   }
 
   /** Returns a future that completes once the page has been read, or fails like the reader. */
-  CompletableFuture<Void> load(String client, Key key, Supplier<Page> reader) {
+  CompletableFuture<Void> load(ClientKey client, Key key, Supplier<Page> reader) {
     var done = new CompletableFuture<Void>();
     CompletableFuture<Void> running = loading.putIfAbsent(key, done);
     if (running != null) {

@@ -8,6 +8,7 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.WatchRequest;
 import io.quorate.server.api.Caller;
+import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.GroupIdCodec;
@@ -177,13 +178,14 @@ public final class WatchManager implements WatchApi, AutoCloseable {
     if (caller.origin() == Caller.Origin.SELF) {
       return () -> {};
     }
-    Registration client = perClient.acquire(caller.limitKey());
+    Registration client = perClient.acquire(caller.userOrHost());
     ClientLimiter.Slot range = ranges.newSlot();
     try {
       if (target.isArbitraryRange()) {
-        range.acquire(caller.limitKey());
+        range.acquire(caller.userOrHost());
       }
-      Registration connection = perConnection.acquire("connection " + caller.name());
+      Registration connection =
+          perConnection.acquire(new ClientKey(ClientKey.Kind.CONNECTION, caller.name()));
       return () -> {
         connection.close();
         range.close();

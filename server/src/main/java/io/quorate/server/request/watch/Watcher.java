@@ -3,6 +3,7 @@ package io.quorate.server.request.watch;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.engine.StateView;
 import io.quorate.proto.v1.WatchResponse;
+import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WatchApi.WatchStream;
 import io.quorate.server.concurrent.NodeThreads;
@@ -32,7 +33,7 @@ final class Watcher implements WatchStream {
       LongSupplier clock) {}
 
   private final Shared shared;
-  private final String client;
+  private final ClientKey client;
   private final Feed feed;
   private final long generation;
   private final boolean needsLeader;
@@ -56,7 +57,7 @@ final class Watcher implements WatchStream {
 
   Watcher(
       Shared shared,
-      String client,
+      ClientKey client,
       Feed feed,
       long generation,
       WatchCursor cursor,

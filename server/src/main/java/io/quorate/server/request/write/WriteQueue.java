@@ -3,6 +3,7 @@ package io.quorate.server.request.write;
 import io.quorate.proto.WritePriority;
 import io.quorate.retry.SendWindow;
 import io.quorate.server.api.Caller;
+import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.FairLimit;
 import io.quorate.server.concurrent.FairQueue;
 import java.time.Duration;
@@ -34,7 +35,7 @@ final class WriteQueue<T extends WriteQueue.Write> {
   abstract static class Write implements FairQueue.Request {
     final int bytes;
     final WritePriority priority;
-    private final String client;
+    private final ClientKey client;
     private final String connection;
     private long sequence;
     private SendWindow.@Nullable Permit permit;
@@ -50,7 +51,7 @@ final class WriteQueue<T extends WriteQueue.Write> {
     }
 
     @Override
-    public String client() {
+    public ClientKey client() {
       return client;
     }
 

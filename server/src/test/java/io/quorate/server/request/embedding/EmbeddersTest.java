@@ -1,5 +1,6 @@
 package io.quorate.server.request.embedding;
 
+import static io.quorate.server.api.ClientKeys.client;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -67,7 +68,7 @@ class EmbeddersTest {
       collection.getEmbedderBuilder().setUrl("http://127.0.0.1:" + silent.getLocalPort());
       var deadline = Deadline.after(Duration.ofMinutes(1));
       Consumer<String> embed =
-          client -> embedders.embed(collection.build(), List.of("text"), client, deadline);
+          name -> embedders.embed(collection.build(), List.of("text"), client(name), deadline);
       for (int i = 0; i < 4; i++) {
         var _ = threads.submit(() -> embed.accept("greedy"));
         resources.add(silent.accept());
@@ -86,11 +87,11 @@ class EmbeddersTest {
     collection.getEmbedderBuilder().setUrl("invalid");
     var settings = Map.of("node.name", "n1", "node.data_dir", "data");
     try (var embedders = new Embedders(NodeConfig.load(null, Map.of(), settings));
-        var others = RequestMemoryLimiter.ofThisProcess().open("others")) {
+        var others = RequestMemoryLimiter.ofThisProcess().open(client("others"))) {
       Executable call =
           () ->
               embedders.embed(
-                  collection.build(), List.of("a", "b"), "client", Deadline.ofRequest(0));
+                  collection.build(), List.of("a", "b"), client("client"), Deadline.ofRequest(0));
       others.resize(Runtime.getRuntime().maxMemory());
       assertEquals(
           ErrorCode.OVERLOADED, assertThrows(RequestException.class, call).error().getCode());

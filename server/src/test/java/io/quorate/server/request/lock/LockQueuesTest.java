@@ -1,5 +1,6 @@
 package io.quorate.server.request.lock;
 
+import static io.quorate.server.api.ClientKeys.client;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -36,7 +37,7 @@ class LockQueuesTest {
 
   @Test
   void onlyTheWaitsInALongQueueFailWhileMemoryIsShort() throws Exception {
-    try (var held = RequestMemoryLimiter.ofThisProcess().open("another client")) {
+    try (var held = RequestMemoryLimiter.ofThisProcess().open(client("another client"))) {
       held.resize(Runtime.getRuntime().maxMemory());
       var failure = assertThrows(ExecutionException.class, () -> waitAtTheEndOf(2_000));
       assertEquals(

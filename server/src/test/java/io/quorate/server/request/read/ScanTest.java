@@ -1,5 +1,6 @@
 package io.quorate.server.request.read;
 
+import static io.quorate.server.api.ClientKeys.client;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -139,7 +140,7 @@ class ScanTest {
     replica.put(1, 11, "k1", "v".repeat(100_000));
     ScanRequest greedy = secondPageOf("greedy");
     ScanRequest modest = secondPageOf("modest");
-    try (var held = RequestMemoryLimiter.ofThisProcess().open("greedy")) {
+    try (var held = RequestMemoryLimiter.ofThisProcess().open(client("greedy"))) {
       // This is more than one client's share of the limit, which is a quarter of the heap.
       held.resize(Runtime.getRuntime().maxMemory() / 4 * 5 / 6);
       assertEquals(ErrorCode.OVERLOADED, Failures.of(service.readForwardedPage(greedy)).getCode());

@@ -1,5 +1,7 @@
 package io.quorate.server.request.watch;
 
+import static io.quorate.server.api.ClientKeys.client;
+
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -42,7 +44,7 @@ class PageLoaderTest {
 
   private CompletableFuture<Void> load(String client, Runnable read) {
     return loader.load(
-        client,
+        client(client),
         new PageLoader.Key(1, new Object(), START),
         () -> {
           read.run();
