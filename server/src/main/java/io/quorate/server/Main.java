@@ -1,7 +1,7 @@
 package io.quorate.server;
 
+import io.quorate.server.admission.ProcessResources;
 import io.quorate.server.api.ExceptionMessages;
-import io.quorate.server.api.MemoryMonitor;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.LogFormat;
@@ -201,7 +201,7 @@ public final class Main {
         "the memory budget is {} MiB, with a heap of {} MiB",
         budget.totalBytes() >> 20,
         budget.heapBytes() >> 20);
-    MemoryMonitor.ofThisProcess().enable(budget.totalBytes(), budget.usableBytes());
+    ProcessResources.ofThisProcess().monitor().enable(budget.totalBytes(), budget.usableBytes());
     HeapSizer.start();
   }
 

@@ -1,6 +1,10 @@
 package io.quorate.server;
 
+import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.target;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
+import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -9,6 +13,8 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.Architectures.LayeredArchitecture;
+import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.ClientLimiter;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -40,6 +46,7 @@ class ArchitectureTest {
           List.of("api", "config"),
           List.of("concurrent", "logging"),
           List.of("security", "raft"),
+          List.of("admission"),
           List.of("storage", "rpc"),
           List.of("metrics", "tracing", "peer"),
           List.of("ratis", "request"),
@@ -68,6 +75,31 @@ class ArchitectureTest {
     layers
         .ensureAllClassesAreContainedInArchitectureIgnoring(SERVER)
         .check(CLASSES.that(resideInAPackage(SERVER + "..")));
+  }
+
+  @Test
+  void onlyAdmissionCountsCalls() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackage(SERVER + ".admission..")
+        .should()
+        .accessTargetWhere(
+            target(owner(type(Authorizer.class)))
+                .and(target(nameMatching("countRequest|openCall|watch")))
+                .or(
+                    target(owner(type(ClientLimiter.class)))
+                        .and(target(nameMatching("ofCalls|ofHealthWatches")))))
+        .check(CLASSES);
+  }
+
+  @Test
+  void onlyTheWiringLooksUpWhatAProcessShares() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackages(SERVER, SERVER + ".node")
+        .should()
+        .accessTargetWhere(target(nameMatching("ofThisProcess")))
+        .check(CLASSES);
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.Await;
+import io.quorate.server.admission.ProcessResources;
 import io.quorate.server.metrics.Metrics;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class ResourceLeakCheckTest {
   private static final Duration SHORT_TIMEOUT = Duration.ofMillis(50);
 
-  private final Metrics metrics = new Metrics("quorate", "n1", "id-1");
+  private final Metrics metrics = new Metrics("quorate", "n1", "id-1", ProcessResources.unshared());
   private int views;
 
   @BeforeEach

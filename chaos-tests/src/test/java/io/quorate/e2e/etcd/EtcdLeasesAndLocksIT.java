@@ -30,6 +30,7 @@ import io.quorate.etcd.proto.TxnRequest;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.WriteReply;
+import io.quorate.server.admission.ProcessResources;
 import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.KvApi;
@@ -242,7 +243,7 @@ class EtcdLeasesAndLocksIT {
     var put = etcd.put("share", 0);
     write.get().release();
     put.get();
-    var limiter = RequestMemoryLimiter.ofThisProcess();
+    var limiter = ProcessResources.ofThisProcess().requests();
     var load = new ArrayList<>(List.of(limiter.open(write.get().client)));
     try {
       load.getFirst().resize(Runtime.getRuntime().maxMemory());
@@ -271,7 +272,7 @@ class EtcdLeasesAndLocksIT {
     String txn = "{'success':[{'request_range':{'key':'YWFh','range_end':'YWFi'}}]}";
     var request = EtcdCluster.post(SHARED.get(), SHARED.get().node(1), "/v3/kv/txn", txn).build();
     try (var http = HttpClient.newHttpClient();
-        var load = RequestMemoryLimiter.ofThisProcess().open(ClientKey.UNIDENTIFIED)) {
+        var load = ProcessResources.ofThisProcess().requests().open(ClientKey.UNIDENTIFIED)) {
       assertEquals(200, http.send(request, BodyHandlers.discarding()).statusCode());
       afterRead = () -> load.resize(Runtime.getRuntime().maxMemory());
       assertEquals(429, http.send(request, BodyHandlers.discarding()).statusCode());

@@ -97,6 +97,11 @@ record TestClient(
       return first;
     }
 
+    /** Returns everything that the caller has received so far. */
+    String received() {
+      return result.isDone() ? result.join().text() : messages.toString();
+    }
+
     Result awaitEnd() {
       return result.orTimeout(30, TimeUnit.SECONDS).join();
     }

@@ -13,6 +13,7 @@ import io.quorate.proto.v1.RecallEstimate;
 import io.quorate.proto.v1.ReplicaStatus;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.admission.ProcessResources;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.WriteApi;
@@ -92,7 +93,7 @@ public final class MetricTable {
   }
 
   private static String scrape() {
-    try (var metrics = new Metrics("shop", "n1", "id-1")) {
+    try (var metrics = new Metrics("shop", "n1", "id-1", ProcessResources.unshared())) {
       var replica =
           ReplicaStatus.newBuilder()
               .setId("n2")

@@ -2,11 +2,11 @@ package io.quorate.server.http;
 
 import static java.util.stream.Collectors.joining;
 
+import io.quorate.server.admission.Admission;
 import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.health.NodeHealth;
 import io.quorate.server.http.route.ApiJson;
 import io.quorate.server.http.route.Route;
-import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.TransportSecurity;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -22,12 +22,13 @@ public final class RouteTable {
   /** Returns the name, description, query parameters and body fields of every route under /v1. */
   @SuppressWarnings("NullAway") // The server is never started, so it calls none of its handlers.
   public static List<List<String>> rows() {
-    var access = new AccessControl(Authorizer.DISABLED, true, false, List.of());
+    var access = new HttpGuard(true, false, List.of());
     var config =
         new HttpConfig(
             "",
             0,
             TransportSecurity.DISABLED,
+            Admission.unrestricted(),
             access,
             Duration.ZERO,
             0,

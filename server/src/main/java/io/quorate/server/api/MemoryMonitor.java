@@ -19,7 +19,6 @@ import java.util.function.Supplier;
  * Thread-safe.
  */
 public final class MemoryMonitor {
-  private static final MemoryMonitor PROCESS = new MemoryMonitor();
   private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(100);
 
   /** The fraction of the heap or of direct memory above which the node is under pressure. */
@@ -27,13 +26,6 @@ public final class MemoryMonitor {
 
   private volatile long budgetBytes;
   private volatile Supplier<Boolean> pressure = () -> false;
-
-  MemoryMonitor() {}
-
-  /** Returns the monitor of this process, which reports no pressure until it is enabled. */
-  public static MemoryMonitor ofThisProcess() {
-    return PROCESS;
-  }
 
   /**
    * Starts to report pressure. Only a node that owns its process may call this method.

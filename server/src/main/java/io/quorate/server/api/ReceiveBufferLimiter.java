@@ -11,8 +11,8 @@ import java.util.function.LongSupplier;
 
 /**
  * Limits the memory of partially received requests. A client decides how long it holds this memory,
- * so it is separate from that of {@linkplain RequestMemoryLimiter#ofThisProcess requests in
- * progress}, and only bytes that have arrived count.
+ * so it is separate from that of {@linkplain RequestMemoryLimiter requests in progress}, and only
+ * bytes that have arrived count.
  *
  * <p>At the limit, stalled requests are evicted. If that does not free enough memory, the request
  * that needs more is rejected. Thread-safe.

@@ -26,6 +26,10 @@ public class RequestException extends RuntimeException {
     return error;
   }
 
+  public RequestException withOutcome(Outcome outcome) {
+    return new RequestException(error.toBuilder().setOutcome(outcome).build());
+  }
+
   public static RequestException of(ErrorCode code, Outcome outcome, String message) {
     return new RequestException(
         Error.newBuilder().setCode(code).setOutcome(outcome).setMessage(message).build());

@@ -19,10 +19,6 @@ import java.util.function.BooleanSupplier;
  * <p>Thread-safe.
  */
 public final class RequestMemoryLimiter {
-  private static final RequestMemoryLimiter PROCESS =
-      new RequestMemoryLimiter(
-          Runtime.getRuntime().maxMemory() / 4, MemoryMonitor.ofThisProcess()::isUnderPressure);
-
   private static final int SMALL_BYTES = 16 << 10;
   private static final int RETRY_AFTER_MS = 50;
   private static final int ADVANCE_FACTOR = 4;
@@ -48,19 +44,11 @@ public final class RequestMemoryLimiter {
     this(limit, () -> false);
   }
 
-  RequestMemoryLimiter(long limit, BooleanSupplier underPressure) {
+  public RequestMemoryLimiter(long limit, BooleanSupplier underPressure) {
     this.limit = limit;
     this.all = new FairLimit(limit);
     this.small = new FairLimit(limit / 4);
     this.underPressure = underPressure;
-  }
-
-  /**
-   * Returns the request memory pool that all nodes in this process share. Its limit is a quarter of
-   * the heap.
-   */
-  public static RequestMemoryLimiter ofThisProcess() {
-    return PROCESS;
   }
 
   /**

@@ -5,17 +5,17 @@ import io.quorate.etcd.proto.AuthStatusResponse;
 import io.quorate.etcd.proto.AuthenticateRequest;
 import io.quorate.etcd.proto.AuthenticateResponse;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.server.admission.Admission;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.Credentials;
 import io.quorate.server.api.Principal;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.rpc.RpcCall;
 import io.quorate.server.security.Authorizer;
-import io.quorate.server.security.Rule;
 import java.util.concurrent.CompletableFuture;
 
 /** Serves etcd's authentication. A Quorate token is both the password and the resulting token. */
-record EtcdAuth(Authorizer authorizer) {
+record EtcdAuth(Admission admission) {
   private static final String ACTION = "etcdserverpb.Auth/Authenticate";
 
   void register(EtcdRouter router) {
@@ -27,7 +27,7 @@ record EtcdAuth(Authorizer authorizer) {
             CompletableFuture.completedFuture(
                 AuthStatusResponse.newBuilder()
                     .setHeader(call.member().header())
-                    .setEnabled(authorizer.isEnforced())
+                    .setEnabled(admission.authorizer().isEnforced())
                     .setAuthRevision(1)
                     .build()));
   }
@@ -53,18 +53,17 @@ record EtcdAuth(Authorizer authorizer) {
 
   private CompletableFuture<AuthenticateResponse> authenticate(
       AuthenticateRequest request, EtcdCall call) {
+    Authorizer authorizer = admission.authorizer();
     if (!authorizer.isEnforced()) {
       throw EtcdError.AUTH_NOT_ENABLED.exception();
     }
     String token = request.getPassword().strip();
     try {
-      Caller user =
-          authorizer.authorize(withToken(call.caller(), token), Rule.AUTHENTICATED, ACTION);
+      Caller user = admission.authenticate(withToken(call.caller(), token), ACTION);
       if (!user.principal().user().equals(request.getName())) {
         throw authorizer.denied(
             user, ACTION, RequestException.unauthenticated("the token belongs to another user"));
       }
-      authorizer.countRequest(user);
     } catch (RequestException e) {
       throw EtcdError.hasCode(e, ErrorCode.UNAUTHENTICATED) ? EtcdError.AUTH_FAILED.exception() : e;
     }

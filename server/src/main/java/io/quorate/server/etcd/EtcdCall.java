@@ -14,7 +14,6 @@ import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.WatchApi.WatchStream;
 import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.rpc.RpcCall;
-import io.quorate.server.rpc.RpcMethod;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
@@ -27,8 +26,6 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 final class EtcdCall {
-  private static final int LARGE_REPLY_BYTES = 16 << 10;
-
   private final RpcCall transport;
   private final KvApi api;
   private final EtcdMember member;
@@ -47,18 +44,12 @@ final class EtcdCall {
   }
 
   CompletableFuture<ReadReply> read(ReadRequest request) {
-    return withContext(context -> api.reads().read(request, context).thenApply(this::retain));
+    return withContext(context -> api.reads().read(request, context).thenApply(transport::retain));
   }
 
-  /** Keeps a large result counted until the transport has taken over the unary call's reply. */
-  private ReadReply retain(ReadReply reply) {
-    if (transport.method().kind() == RpcMethod.Kind.UNARY
-        && reply.getSerializedSize() > LARGE_REPLY_BYTES) {
-      var memory = RequestMemoryLimiter.ofThisProcess().open(caller().client());
-      memory.resize(reply.getSerializedSize());
-      AsyncCalls.whenDone(transport.ended(), (_, _) -> memory.close());
-    }
-    return reply;
+  /** Returns an empty reservation in the call's share of the memory. The caller must close it. */
+  RequestMemoryLimiter.Reservation openMemory() {
+    return transport.ticket().openMemory();
   }
 
   /**
@@ -92,7 +83,7 @@ final class EtcdCall {
     Deadline client = detached ? null : transport.deadline();
     Deadline deadline =
         client == null ? Deadline.after(Deadline.DEFAULT) : client.atMost(Deadline.DEFAULT);
-    var memory = RequestMemoryLimiter.ofThisProcess().open(caller().client());
+    var memory = openMemory();
     var context = new RequestContext(deadline, caller(), memory).withCancellation(ended::isDone);
     return AsyncCalls.call(() -> operation.apply(context)).whenComplete((_, _) -> memory.close());
   }

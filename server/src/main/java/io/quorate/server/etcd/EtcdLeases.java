@@ -28,7 +28,6 @@ import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.rpc.RpcStream;
 import java.util.ArrayDeque;
@@ -138,7 +137,7 @@ final class EtcdLeases {
   /** Lists the leases in the order of their expiry. */
   private static CompletableFuture<LeaseLeasesResponse> list(EtcdCall call) {
     var leases = new ArrayList<LeaseInfo>();
-    var memory = RequestMemoryLimiter.ofThisProcess().open(call.caller().client());
+    var memory = call.openMemory();
     return readPages(
             0,
             call,

@@ -2,11 +2,14 @@ package io.quorate.server.etcd;
 
 import com.google.common.collect.ImmutableMap;
 import com.google.protobuf.Message;
+import io.quorate.server.admission.CallType;
+import io.quorate.server.admission.CallType.Kind;
+import io.quorate.server.api.Priority;
 import io.quorate.server.rpc.RpcCall;
 import io.quorate.server.rpc.RpcMethod;
-import io.quorate.server.rpc.RpcMethod.Kind;
 import io.quorate.server.rpc.RpcService;
 import io.quorate.server.rpc.RpcStream;
+import io.quorate.server.rpc.SingleReply;
 import io.quorate.server.security.Rule;
 import java.util.HashMap;
 import java.util.List;
@@ -32,13 +35,8 @@ final class EtcdRouter implements RpcService {
   private static final EtcdRefusal UNKNOWN =
       new EtcdRefusal("this method is not part of etcd " + EtcdProtocol.VERSION + "'s protocol");
 
-  /**
-   * The implementation of a method.
-   *
-   * @param action the name of the method in the audit log
-   */
-  record Endpoint(
-      String action, Rule rule, Function<EtcdCall, RpcStream<Message, ? extends Message>> open) {}
+  /** The implementation of a method. */
+  interface Endpoint extends Function<EtcdCall, RpcStream<Message, ? extends Message>> {}
 
   private final Map<String, RpcMethod> methods = new HashMap<>();
   private final BiConsumer<Endpoint, RpcCall> server;
@@ -90,8 +88,7 @@ final class EtcdRouter implements RpcService {
    */
   <Q extends Message> void stream(
       String name, Q prototype, Function<EtcdCall, RpcStream<Q, ? extends Message>> open) {
-    boolean both = Objects.requireNonNull(EtcdProtocol.METHODS.get(name)).isClientStreaming();
-    add(name, both ? Kind.BIDIRECTIONAL : Kind.SERVER_STREAMING, prototype, open);
+    add(name, EtcdProtocol.READ_ONLY.contains(name) ? Kind.WATCH : Kind.STREAM, prototype, open);
   }
 
   @SuppressWarnings("unchecked") // The transports decode each request with the prototype.
@@ -103,58 +100,18 @@ final class EtcdRouter implements RpcService {
     var descriptor = Objects.requireNonNull(EtcdProtocol.METHODS.get(name), name);
     List<String> addresses = EtcdProtocol.addresses(descriptor);
     Rule rule = EtcdProtocol.PUBLIC.contains(name) ? Rule.PUBLIC : Rule.AUTHENTICATED;
-    var endpoint =
-        new Endpoint(
-            addresses.getFirst(),
-            rule,
-            call -> (RpcStream<Message, ? extends Message>) open.apply(call));
+    Endpoint endpoint = call -> (RpcStream<Message, ? extends Message>) open.apply(call);
     boolean urgent = EtcdProtocol.URGENT.contains(name);
     boolean small = urgent || rule == Rule.PUBLIC || descriptor.isServerStreaming();
     var method =
         new RpcMethod(
-            kind,
+            new CallType(
+                addresses.getFirst(), rule, kind, urgent ? Priority.URGENT : Priority.NORMAL),
             prototype,
+            descriptor.isClientStreaming(),
             !EtcdProtocol.READ_ONLY.contains(name),
-            urgent,
             small ? SMALL_REQUEST_BYTES : Integer.MAX_VALUE,
             call -> server.accept(endpoint, call));
     addresses.forEach(address -> methods.put(address, method));
-  }
-
-  private static final class SingleReply<Q> implements RpcStream<Q, Message> {
-    private final Function<Q, CompletableFuture<? extends Message>> handler;
-    private volatile @Nullable Message reply;
-    private boolean finished;
-
-    SingleReply(Function<Q, CompletableFuture<? extends Message>> handler) {
-      this.handler = handler;
-    }
-
-    @Override
-    public CompletableFuture<?> receive(Q request) {
-      return handler
-          .apply(request)
-          .thenAccept(
-              result -> {
-                // The message caches its size, so the event loop need not visit its records.
-                var _ = result.getSerializedSize();
-                reply = result;
-              });
-    }
-
-    @Override
-    public @Nullable Message poll(int maxBytes) {
-      Message result = reply;
-      if (result != null) {
-        finished = true;
-        reply = null;
-      }
-      return result;
-    }
-
-    @Override
-    public boolean isFinished() {
-      return finished;
-    }
   }
 }

@@ -10,11 +10,10 @@ import io.quorate.etcd.proto.StatusResponse;
 import io.quorate.proto.v1.Empty;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.ReadRequest;
+import io.quorate.server.admission.Admission;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.rpc.AsyncCalls;
-import io.quorate.server.security.Authorizer;
-import io.quorate.server.security.Rule;
 import io.quorate.status.NodeState;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -22,7 +21,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** Serves the member list, and this member's status and alarms. */
-record EtcdStatus(Authorizer authorizer) {
+record EtcdStatus(Admission admission) {
   /** A cheap linearizable read that every user may make. */
   private static final ReadRequest BARRIER =
       ReadRequest.newBuilder().setHistory(Empty.getDefaultInstance()).build();
@@ -43,12 +42,11 @@ record EtcdStatus(Authorizer authorizer) {
   private CompletableFuture<MemberListResponse> memberList(
       MemberListRequest request, EtcdCall call) {
     if (!request.getLinearizable()
-        && authorizer.isEnforced()
-        && !authorizer.maySeeProbeReason(call.caller())) {
+        && admission.authorizer().isEnforced()
+        && !admission.authorizer().maySeeProbeReason(call.caller())) {
       return CompletableFuture.completedFuture(members(call, false));
     }
-    authorizer.countRequest(
-        authorizer.authorize(call.caller(), Rule.AUTHENTICATED, "etcdserverpb.Cluster/MemberList"));
+    var _ = admission.authenticate(call.caller(), "etcdserverpb.Cluster/MemberList");
     return request.getLinearizable()
         ? call.read(BARRIER).thenApply(_ -> members(call, true))
         : CompletableFuture.completedFuture(members(call, true));

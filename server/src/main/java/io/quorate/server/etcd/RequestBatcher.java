@@ -41,20 +41,23 @@ final class RequestBatcher<Q, R> {
   private record Pending<Q, R>(Q request, RequestContext context, CompletableFuture<R> reply) {}
 
   private final Target<Q, R> target;
+  private final RequestMemoryLimiter limiter;
 
   /** The batches that have not started. Only its own event loop accesses a batch. */
   private final Map<Key, List<Pending<Q, R>>> batches = new ConcurrentHashMap<>();
 
-  private RequestBatcher(Target<Q, R> target) {
+  private RequestBatcher(Target<Q, R> target, RequestMemoryLimiter limiter) {
     this.target = target;
+    this.limiter = limiter;
   }
 
-  static KvApi decorate(KvApi api) {
-    return api.withReads(batching(api.reads())).withWrites(batching(api.writes()));
+  static KvApi decorate(KvApi api, RequestMemoryLimiter limiter) {
+    return api.withReads(batching(api.reads(), limiter))
+        .withWrites(batching(api.writes(), limiter));
   }
 
-  private static ReadApi batching(ReadApi reads) {
-    var gets = new RequestBatcher<ReadRequest, ReadReply>(reads::readAll);
+  private static ReadApi batching(ReadApi reads, RequestMemoryLimiter limiter) {
+    var gets = new RequestBatcher<ReadRequest, ReadReply>(reads::readAll, limiter);
     return (request, context) -> {
       if (!request.hasGet() || ReadApi.mayTakeLong(request) || !isOnEventLoop()) {
         return reads.read(request, context);
@@ -70,8 +73,8 @@ final class RequestBatcher<Q, R> {
     };
   }
 
-  private static WriteApi batching(WriteApi writes) {
-    var puts = new RequestBatcher<WriteRequest, WriteReply>(writes::writeAll);
+  private static WriteApi batching(WriteApi writes, RequestMemoryLimiter limiter) {
+    var puts = new RequestBatcher<WriteRequest, WriteReply>(writes::writeAll, limiter);
     return (requests, context, replies) -> {
       WriteRequest write = Iterables.getOnlyElement(requests);
       Operation operation = write.getOperation();
@@ -107,7 +110,7 @@ final class RequestBatcher<Q, R> {
   private void start(Key key, List<Pending<Q, R>> batch) {
     Deadline latest =
         batch.stream().map(each -> each.context.deadline()).reduce(Deadline::orLater).orElseThrow();
-    var memory = RequestMemoryLimiter.ofThisProcess().open(key.caller.client());
+    var memory = limiter.open(key.caller.client());
     var context = new RequestContext(latest, key.caller, memory);
     var replies =
         AsyncCalls.callAll(

@@ -51,8 +51,8 @@ final class Waiter {
   Waiter(EtcdCall call, ClientLimiter limiter) {
     this.call = call;
     this.slot = limiter.newSlot();
-    this.memory =
-        RequestMemoryLimiter.ofThisProcess().open(call.caller().client().with(Priority.URGENT));
+    this.memory = call.openMemory();
+    memory.transferTo(call.caller().client().with(Priority.URGENT));
     NodeThreads.whenDone(call.ended(), (_, _) -> signal());
   }
 
@@ -120,7 +120,7 @@ final class Waiter {
 
   /** Accounts for a message that is held until the client has accepted its content. */
   RequestMemoryLimiter.Reservation reserve(Message held) {
-    var reservation = RequestMemoryLimiter.ofThisProcess().open(call.caller().client());
+    var reservation = call.openMemory();
     reservation.grow(2L * held.getSerializedSize());
     return reservation;
   }

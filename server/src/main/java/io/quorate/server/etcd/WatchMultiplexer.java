@@ -84,7 +84,7 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
   WatchMultiplexer(EtcdCall call, Duration notifyInterval) {
     this.call = call;
     this.notifyInterval = notifyInterval;
-    this.responseMemory = RequestMemoryLimiter.ofThisProcess().open(call.caller().client());
+    this.responseMemory = call.openMemory();
   }
 
   static void register(EtcdRouter router, Duration notifyInterval) {

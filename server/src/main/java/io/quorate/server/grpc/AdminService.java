@@ -1,5 +1,7 @@
 package io.quorate.server.grpc;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import com.google.protobuf.Message;
 import io.grpc.BindableService;
 import io.grpc.Context;
@@ -47,7 +49,7 @@ record AdminService(List<AdminCall<?, ?>> calls, AdminServices node, UnaryReplie
             (request, reply) -> {
               var context =
                   new RequestContext(deadline(call.timeout()), CallerInterceptor.caller());
-              replies.sendResult(reply, () -> call.run(node, request, context));
+              replies.send(reply, () -> completedFuture(call.run(node, request, context)));
             }));
   }
 

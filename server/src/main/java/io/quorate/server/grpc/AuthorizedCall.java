@@ -1,6 +1,7 @@
 package io.quorate.server.grpc;
 
 import com.google.protobuf.Message;
+import io.grpc.Context;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -9,21 +10,20 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.quorate.proto.v1.Outcome;
-import io.quorate.server.api.Caller;
+import io.quorate.server.admission.Ticket;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.rpc.GroupIdentityInterceptor;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.security.AuditParameters;
 import io.quorate.server.security.Authorizer;
-import io.quorate.server.security.Authorizer.Registration;
 import io.quorate.server.security.CommandText;
 import io.quorate.server.security.Rule;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call that has passed its rule. It closes when the caller loses access, is audited if it is an
- * administrative action, and counts toward the caller's concurrency limit until it ends.
+ * A call that has been admitted. It closes when the caller loses access, is audited if it is an
+ * administrative action, and holds its ticket until it ends.
  *
  * <p>A revocation closes the call from another thread than the service's, so all output is
  * synchronized. To the service, a revoked call looks like one that the client canceled.
@@ -34,43 +34,31 @@ final class AuthorizedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
 
   private final Authorizer authorizer;
   private final GrpcErrorMapper errors;
-  private final Caller caller;
+  private final Ticket ticket;
   private final Rule rule;
-  private final Registration slot;
-  private final String action;
   private final MethodType type;
   private final CompletableFuture<Void> result = new CompletableFuture<>();
-  private volatile Registration watch = Registration.NONE;
+  private volatile boolean started;
   private volatile boolean revoked;
   private boolean closed;
 
   AuthorizedCall(
-      ServerCall<Q, R> call,
-      Authorizer authorizer,
-      GrpcErrorMapper errors,
-      Caller caller,
-      Rule rule,
-      Registration slot) {
+      ServerCall<Q, R> call, Authorizer authorizer, GrpcErrorMapper errors, Ticket ticket) {
     super(call);
     this.authorizer = authorizer;
     this.errors = errors;
-    this.caller = caller;
-    this.rule = rule;
-    this.slot = slot;
-    this.action = call.getMethodDescriptor().getFullMethodName();
+    this.ticket = ticket;
+    this.rule = ticket.type().rule();
     this.type = call.getMethodDescriptor().getType();
   }
 
   Listener<Q> start(ServerCallHandler<Q, R> service, Metadata headers) {
-    InboundMemoryLimit.onExceeded(this::revoke);
-    // A unary call that is running is not interrupted, so that its caller learns the outcome.
-    if (type != MethodType.UNARY) {
-      watch = authorizer.watch(caller, rule, action, this::revoke);
-    }
+    InboundMemoryLimit.onExceeded(Context.current(), ticket.client(), this::revoke);
+    ticket.onRevoked(this::revoke);
     try {
       return new RequestListener(service.startCall(this, headers));
     } catch (RuntimeException e) {
-      release();
+      ticket.close();
       throw e;
     }
   }
@@ -81,16 +69,11 @@ final class AuthorizedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     }
     closed = true;
     revoked = true;
-    release();
-    // Writes that are in flight on a stream may still be applied.
-    Outcome outcome = type.clientSendsOneMessage() ? Outcome.NOT_APPLIED : Outcome.UNKNOWN;
-    var error = new RequestException(reason.error().toBuilder().setOutcome(outcome).build());
+    ticket.close();
+    // Writes that are in flight may still be applied, and a waiter may have joined its queue.
+    boolean mayBeApplied = type == MethodType.UNARY ? started : !type.clientSendsOneMessage();
+    var error = reason.withOutcome(mayBeApplied ? Outcome.UNKNOWN : Outcome.NOT_APPLIED);
     GroupIdentityInterceptor.reject(delegate(), errors, error);
-  }
-
-  private void release() {
-    slot.close();
-    watch.close();
   }
 
   @Override
@@ -118,7 +101,7 @@ final class AuthorizedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
       return;
     }
     closed = true;
-    release();
+    ticket.close();
     if (status.isOk()) {
       result.complete(null);
     } else if (rule.isAdmin()) {
@@ -140,45 +123,58 @@ final class AuthorizedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
           && ((Message) message).getSerializedSize() > MAX_PUBLIC_REQUEST_BYTES) {
         revoke(RequestException.tooLarge("a health request may have at most 1 KiB"));
       }
+      // A service that decodes its own requests starts on them at once, and accepts them itself.
+      request = message instanceof Message decoded ? decoded : null;
+      if (request != null && !type.clientSendsOneMessage()) {
+        accept(request);
+      }
       if (!revoked) {
-        request = message instanceof Message decoded ? decoded : null;
+        started = request == null;
         super.onMessage(message);
       }
     }
 
     @Override
     public void onHalfClose() {
-      // A service starts on a single request only now, and the client can delay this moment until
-      // after a revocation. Requests of the Kv service arrive undecoded and are checked later.
+      // A generated service starts on a single request only now.
       if (request != null && type.clientSendsOneMessage() && !revoked) {
-        try {
-          authorizer.authorize(caller, rule, action);
-          // Streams only carry the files of a snapshot, whose opening has been audited.
-          if (rule.isAdmin() && type == MethodType.UNARY) {
-            authorizer.audit().adminAction(caller, action, AuditParameters.of(request), result);
-          }
-          if (rule == Rule.CLUSTER_ADMIN) {
-            authorizer.confirm(caller, CommandText.UNKNOWN);
-          }
-        } catch (RequestException e) {
-          result.completeExceptionally(e);
-          revoke(e);
-        }
+        accept(request);
       }
       if (!revoked) {
+        started = true;
         super.onHalfClose();
+      }
+    }
+
+    private void accept(Message decoded) {
+      try {
+        ticket.acceptRequest();
+        // Streams only carry the files of a snapshot, whose opening has been audited.
+        if (rule.isAdmin() && type == MethodType.UNARY) {
+          String action = ticket.type().action();
+          authorizer
+              .audit()
+              .adminAction(ticket.caller(), action, AuditParameters.of(decoded), result);
+        }
+        if (rule == Rule.CLUSTER_ADMIN) {
+          authorizer.confirm(ticket.caller(), CommandText.UNKNOWN);
+        }
+      } catch (RequestException e) {
+        ticket.countIfLimited(e);
+        result.completeExceptionally(e);
+        revoke(e);
       }
     }
 
     @Override
     public void onCancel() {
-      release();
+      ticket.close();
       super.onCancel();
     }
 
     @Override
     public void onComplete() {
-      release();
+      ticket.close();
       if (revoked) {
         super.onCancel();
       } else {

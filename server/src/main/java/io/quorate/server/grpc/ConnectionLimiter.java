@@ -15,12 +15,11 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import io.grpc.netty.shaded.io.netty.util.AsciiString;
-import io.quorate.server.config.ClientLimits;
+import io.quorate.server.admission.FileDescriptorBudget;
 import io.quorate.server.rpc.GrpcTls;
 import io.quorate.server.security.PortGuard;
 import io.quorate.server.security.TlsContextCache;
 import io.quorate.server.security.TransportSecurity;
-import io.quorate.server.storage.disk.FileDescriptorBudget;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -41,9 +40,6 @@ import org.jspecify.annotations.Nullable;
  * longest time. Refusing it instead would lock out members and operators.
  */
 final class ConnectionLimiter implements ProtocolNegotiator {
-  /** The heap of a connection: about 7 KiB as measured without TLS, plus an allowance for TLS. */
-  private static final int CONNECTION_BYTES = 12 << 10;
-
   /** The idle connections that may exceed the limit, so that new ones have time to start a call. */
   private static final int SPARE_CONNECTIONS = 64;
 
@@ -65,11 +61,6 @@ final class ConnectionLimiter implements ProtocolNegotiator {
     this.files = files;
     this.guard = new PortGuard("gRPC", security);
     this.contexts = GrpcTls.serverContexts(security);
-  }
-
-  /** Lowers the limits to an eighth of the heap and half of the file descriptors. */
-  static ClientLimits affordable(ClientLimits configured, long fileDescriptors) {
-    return configured.withinHeap(CONNECTION_BYTES).atMost(fileDescriptors / 2);
   }
 
   /** Registers a new connection, and returns the one that it replaces. */

@@ -1,23 +1,31 @@
 package io.quorate.server.grpc;
 
 import io.grpc.Attributes;
+import io.grpc.Grpc;
 import io.grpc.ServerCall;
 import io.grpc.ServerTransportFilter;
+import io.quorate.server.admission.Admission;
+import io.quorate.server.api.ClientKey;
+import io.quorate.server.api.FairLimit;
 import io.quorate.server.security.ClientLimiter;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Gives each connection a slot in the port's connection limits. Only a request for data acquires
- * it, so the limits never lock out other nodes, health probes or administrative calls.
- */
+/** Gives each connection a slot in the port's connection limits, and a {@link SendBudget}. */
 final class ConnectionSlots extends ServerTransportFilter {
   private static final Attributes.Key<ClientLimiter.Slot> SLOT = Attributes.Key.create("slot");
+  private static final Attributes.Key<SendBudget> BUDGET = Attributes.Key.create("budget");
 
   private final ClientLimiter limiter;
+  private final FairLimit unsent;
 
-  ConnectionSlots(ClientLimiter limiter) {
-    this.limiter = limiter;
+  ConnectionSlots(Admission admission) {
+    this.limiter = ClientLimiter.ofConnections(admission.grpcConnections());
+    this.unsent = admission.process().unsentEvents();
+  }
+
+  static SendBudget budgetOf(ServerCall<?, ?> call) {
+    return Objects.requireNonNull(call.getAttributes().get(BUDGET));
   }
 
   static ClientLimiter.Slot of(ServerCall<?, ?> call) {
@@ -26,7 +34,9 @@ final class ConnectionSlots extends ServerTransportFilter {
 
   @Override
   public Attributes transportReady(Attributes connection) {
-    return connection.toBuilder().set(SLOT, limiter.newSlot()).build();
+    String address = String.valueOf(connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+    var budget = new SendBudget(new ClientKey(ClientKey.Kind.CONNECTION, address), unsent);
+    return connection.toBuilder().set(SLOT, limiter.newSlot()).set(BUDGET, budget).build();
   }
 
   /** Receives null for a connection that has not completed its handshake. */

@@ -1,38 +1,45 @@
 package io.quorate.server.grpc;
 
-import io.grpc.stub.StreamObserver;
+import io.grpc.ServerServiceDefinition;
 import io.quorate.proto.v1.AcquireLockReply;
 import io.quorate.proto.v1.AcquireLockRequest;
 import io.quorate.proto.v1.LockGrpc;
-import io.quorate.proto.v1.ReleaseLockReply;
-import io.quorate.proto.v1.ReleaseLockRequest;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.LockApi;
+import io.quorate.server.api.Priority;
 import io.quorate.server.api.RequestContext;
-import io.quorate.server.rpc.CallerInterceptor;
+import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.rpc.GrpcErrorMapper;
+import io.quorate.server.rpc.RpcCall;
+import io.quorate.server.rpc.SingleReply;
+import java.util.concurrent.CompletableFuture;
 
 /** Implements the gRPC {@code Lock} service of lock.proto on Netty's event loops. */
-public final class GrpcLockService extends LockGrpc.LockImplBase implements NonBlockingService {
-  private final LockApi locks;
-  private final UnaryReplies replies;
-
-  public GrpcLockService(LockApi locks, GrpcErrorMapper errors) {
-    this.locks = locks;
-    this.replies = new UnaryReplies(errors);
-  }
-
+public record GrpcLockService(LockApi locks, GrpcErrorMapper errors) implements NonBlockingService {
   @Override
-  public void acquire(AcquireLockRequest request, StreamObserver<AcquireLockReply> reply) {
-    replies.sendCancelable(reply, locks.acquire(request, context()));
+  public ServerServiceDefinition bindService() {
+    return NonBlockingService.define(
+        LockGrpc.SERVICE_NAME,
+        LockGrpc.getServiceDescriptor().getSchemaDescriptor(),
+        GrpcRpcCall.bindNative(
+            LockGrpc.getAcquireMethod(),
+            Priority.MAX_URGENT_BYTES,
+            errors,
+            call -> new SingleReply<>(request -> acquire(request, call))),
+        GrpcRpcCall.bindNative(
+            LockGrpc.getReleaseMethod(),
+            Priority.MAX_URGENT_BYTES,
+            errors,
+            call -> new SingleReply<>(request -> locks.release(request, context(call)))));
   }
 
-  @Override
-  public void release(ReleaseLockRequest request, StreamObserver<ReleaseLockReply> reply) {
-    replies.send(reply, () -> locks.release(request, context()));
+  private CompletableFuture<AcquireLockReply> acquire(AcquireLockRequest request, RpcCall call) {
+    var reply = locks.acquire(request, context(call));
+    AsyncCalls.whenDone(call.ended(), (_, _) -> reply.cancel(false));
+    return reply;
   }
 
-  private static RequestContext context() {
-    return new RequestContext(Deadline.after(Deadline.DEFAULT), CallerInterceptor.caller());
+  private static RequestContext context(RpcCall call) {
+    return new RequestContext(Deadline.after(Deadline.DEFAULT), call.caller());
   }
 }

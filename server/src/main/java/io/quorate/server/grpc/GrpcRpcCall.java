@@ -6,28 +6,44 @@ import io.grpc.Context;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.grpc.protobuf.ProtoUtils;
+import io.quorate.server.admission.Ticket;
+import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.rpc.CallerInterceptor;
+import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.rpc.RpcCall;
 import io.quorate.server.rpc.RpcException;
 import io.quorate.server.rpc.RpcMethod;
+import io.quorate.server.rpc.RpcStream;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Serves one call of an {@link RpcMethod} on its connection's event loop. */
 final class GrpcRpcCall extends RpcCall {
   /** The largest unary reply that the event loop encodes. */
   private static final int INLINE_REPLY_BYTES = 256 << 10;
+
+  /** The amount of unsent data at which a stream stops taking responses. */
+  private static final int READY_THRESHOLD_BYTES = 8 << 10;
+
+  /**
+   * The size of a response that a stream may send although its connection's budget is exhausted, so
+   * that stalled streams do not block the others. A stream that stalls holds at most one.
+   */
+  private static final int SMALL_RESPONSE_BYTES = 8 << 10;
 
   private final ServerCall<ByteString, Message> call;
   private final Metadata headers;
@@ -49,7 +65,7 @@ final class GrpcRpcCall extends RpcCall {
     super(method, CallerInterceptor.caller(), AsyncCalls.eventLoop());
     this.call = call;
     this.headers = headers;
-    this.budget = method.isStreaming() ? SendBudget.of(caller().name()) : null;
+    this.budget = method.isStreaming() ? ConnectionSlots.budgetOf(call) : null;
   }
 
   static ServerMethodDefinition<ByteString, Message> bind(String name, RpcMethod method) {
@@ -67,14 +83,42 @@ final class GrpcRpcCall extends RpcCall {
         (call, headers) -> new GrpcRpcCall(method, call, headers).open());
   }
 
-  /** Returns whether {@link #bind} created a method, which then authorizes its own calls. */
+  /** Binds a method of the native API, whose calls {@link AuthorizationInterceptor} admits. */
+  @SuppressWarnings("unchecked") // Requests and responses have the types of the descriptor.
+  static <Q extends Message> ServerMethodDefinition<ByteString, Message> bindNative(
+      MethodDescriptor<Q, ? extends Message> descriptor,
+      int maxRequestBytes,
+      GrpcErrorMapper errors,
+      Function<RpcCall, RpcStream<Q, ? extends Message>> service) {
+    var requests = (PrototypeMarshaller<Q>) descriptor.getRequestMarshaller();
+    Q prototype = Objects.requireNonNull(requests.getMessagePrototype());
+    var responses = (MethodDescriptor.Marshaller<Message>) descriptor.getResponseMarshaller();
+    Consumer<RpcCall> open =
+        call -> {
+          var stream = service.apply(call);
+          call.mapErrors(errors::toRpcException);
+          call.start(stream, request -> stream.receive((Q) request));
+        };
+    return ServerMethodDefinition.create(
+        descriptor.toBuilder(RequestDecoder.ENCODED, responses).build(),
+        (call, _) -> {
+          Ticket ticket = AuthorizationInterceptor.TICKET.get();
+          var method = new RpcMethod(ticket.type(), prototype, false, true, maxRequestBytes, open);
+          // The headers are not needed, and a watch would keep them for as long as it is open.
+          var rpc = new GrpcRpcCall(method, call, new Metadata());
+          rpc.ticket = ticket;
+          return rpc.open();
+        });
+  }
+
+  /** Returns whether {@link #bind} created a method, whose service then admits its own calls. */
   static boolean serves(MethodDescriptor<?, ?> method) {
     return method.getSchemaDescriptor() instanceof RpcMethod;
   }
 
   private ServerCall.Listener<ByteString> open() {
     if (method.isStreaming()) {
-      call.setOnReadyThreshold(WatchService.READY_THRESHOLD_BYTES);
+      call.setOnReadyThreshold(READY_THRESHOLD_BYTES);
     }
     method.open().accept(this);
     return new ServerCall.Listener<>() {
@@ -129,11 +173,13 @@ final class GrpcRpcCall extends RpcCall {
   }
 
   @Override
-  protected void onAdmitted(boolean authenticated) {
-    if (authenticated) {
-      ConnectionSlots.of(call).acquire(caller().host());
-    }
-    InboundMemoryLimit.onExceeded(context, method.shareOf(caller()), this::fail);
+  protected void admitConnection(ClientKey host) {
+    ConnectionSlots.of(call).acquire(host);
+  }
+
+  @Override
+  protected void onAdmitted() {
+    InboundMemoryLimit.onExceeded(context, ticket().client(), this::fail);
   }
 
   @Override
@@ -160,7 +206,7 @@ final class GrpcRpcCall extends RpcCall {
           "request has %d bytes, but at most %d are allowed"
               .formatted(encoded.size(), method.maxRequestBytes()));
     }
-    return RequestDecoder.decode(encoded, method.prototype(), memory);
+    return RequestDecoder.decode(encoded, method.prototype(), ticket(), memory);
   }
 
   @Override
@@ -168,9 +214,7 @@ final class GrpcRpcCall extends RpcCall {
     if (budget != null && !call.isReady()) {
       return 0;
     }
-    return budget == null || budget.admit(task)
-        ? Integer.MAX_VALUE
-        : WatchCall.SMALL_RESPONSE_BYTES;
+    return budget == null || budget.admit(task) ? Integer.MAX_VALUE : SMALL_RESPONSE_BYTES;
   }
 
   @Override
@@ -180,7 +224,7 @@ final class GrpcRpcCall extends RpcCall {
       call.sendHeaders(new Metadata());
     }
     if (budget == null) {
-      replyMemory = RequestMemoryLimiter.ofThisProcess().open(caller().client());
+      replyMemory = ticket().openMemory();
       replyMemory.resize(response.getSerializedSize());
       if (response.getSerializedSize() > INLINE_REPLY_BYTES) {
         sent = CompletableFuture.runAsync(() -> call.sendMessage(response), AsyncCalls.SCANS);
@@ -200,9 +244,9 @@ final class GrpcRpcCall extends RpcCall {
         error == null
             ? Status.OK
             : Status.fromCodeValue(error.code().getNumber()).withDescription(error.getMessage());
+    Metadata trailers = error == null ? new Metadata() : error.trailers();
     AsyncCalls.whenDone(
-        sent,
-        (_, failure) -> call.close(failure == null ? status : Status.INTERNAL, new Metadata()));
+        sent, (_, failure) -> call.close(failure == null ? status : Status.INTERNAL, trailers));
   }
 
   @Override

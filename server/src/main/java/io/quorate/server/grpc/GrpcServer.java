@@ -16,9 +16,10 @@ import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.v1.GroupIdentity;
 import io.quorate.server.admin.AdminCall;
 import io.quorate.server.admin.AdminServices;
+import io.quorate.server.admission.Admission;
+import io.quorate.server.admission.ProcessResources;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.NodeThreads;
-import io.quorate.server.config.ClientLimits;
 import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.RequestSettings;
@@ -26,11 +27,8 @@ import io.quorate.server.rpc.CallerInterceptor;
 import io.quorate.server.rpc.GroupIdentityInterceptor;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.rpc.RpcService;
-import io.quorate.server.security.Authorizer;
-import io.quorate.server.security.ClientLimiter;
 import io.quorate.server.security.PeerVerifier;
 import io.quorate.server.security.TransportSecurity;
-import io.quorate.server.storage.disk.FileDescriptorBudget;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -83,16 +81,15 @@ public final class GrpcServer {
       GrpcErrorMapper errors,
       Supplier<String> unavailableReason,
       TransportSecurity security,
-      Authorizer authorizer) {
+      Admission admission) {
     this(
         config.get(NetworkSettings.LISTEN_HOST),
         config.get(NetworkSettings.GRPC_PORT),
         config.get(RequestSettings.MESSAGE_BYTES),
-        config.connectionLimits(),
         errors,
         unavailableReason,
         security,
-        authorizer,
+        admission,
         config.interceptors(ServerInterceptor.class));
   }
 
@@ -107,31 +104,28 @@ public final class GrpcServer {
       String host,
       int port,
       int messageBytes,
-      ClientLimits connections,
       GrpcErrorMapper errors,
       Supplier<String> unavailableReason,
       TransportSecurity security,
-      Authorizer authorizer,
+      Admission admission,
       List<ServerInterceptor> interceptors) {
     this.host = host;
     this.port = port;
     this.errors = errors;
     this.registry = new ServiceRegistry(errors, unavailableReason);
     this.groupHeader = new GroupIdentityInterceptor(errors);
-    var files = FileDescriptorBudget.ofThisProcess();
-    ClientLimits affordable = ConnectionLimiter.affordable(connections, files.limit());
-    this.limiter = new ConnectionLimiter(files, security, affordable.total());
+    ProcessResources process = admission.process();
+    this.limiter =
+        new ConnectionLimiter(process.files(), security, admission.grpcConnections().total());
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(host, port))
             .protocolNegotiator(limiter)
-            .addTransportFilter(new ConnectionSlots(ClientLimiter.ofConnections(affordable)))
+            .addTransportFilter(new ConnectionSlots(admission))
             .fallbackHandlerRegistry(registry)
-            .addStreamTracerFactory(InboundMemoryLimit.FACTORY)
+            .addStreamTracerFactory(InboundMemoryLimit.factory(process.grpcBuffers()))
             // The interceptor that is added last sees a call first.
             .intercept(groupHeader)
-            .intercept(
-                new AuthorizationInterceptor(
-                    authorizer, errors, registry::adminRule, affordable.total()))
+            .intercept(new AuthorizationInterceptor(admission, errors, registry::adminRule))
             .intercept(new CallerInterceptor(security))
             .addService(health.getHealthService())
             .addService(ProtoReflectionServiceV1.newInstance())

@@ -12,7 +12,6 @@ import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.ReceiveBufferLimiter;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.rpc.AsyncCalls;
-import io.quorate.server.rpc.CallerInterceptor;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -26,41 +25,36 @@ import java.util.function.Consumer;
  * <p>There is one instance per call, used on the call's event loop.
  */
 final class InboundMemoryLimit extends ServerStreamTracer {
-  private static final ReceiveBufferLimiter BUFFERS =
-      new ReceiveBufferLimiter(Math.max(16 << 20, Runtime.getRuntime().maxMemory() / 8));
   private static final Context.Key<InboundMemoryLimit> KEY = Context.key("inbound-limit");
   private static final Set<String> NODE_SERVICES =
       Set.of(NodeGrpc.SERVICE_NAME, LogShippingGrpc.SERVICE_NAME, SnapshotsGrpc.SERVICE_NAME);
 
-  /**
-   * A tracer factory that applies the memory limit to every call, except those of the services for
-   * nodes.
-   */
-  static final Factory FACTORY =
-      new Factory() {
-        @Override
-        public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-          return NODE_SERVICES.contains(
-                  String.valueOf(MethodDescriptor.extractFullServiceName(method)))
-              ? new ServerStreamTracer() {}
-              : new InboundMemoryLimit();
-        }
-      };
-
-  private final Executor eventLoop = AsyncCalls.eventLoop();
-  private final ReceiveBufferLimiter.Buffer buffered =
-      BUFFERS.open(reason -> AsyncCalls.executeOrRun(eventLoop, () -> fail(reason)));
+  private final ReceiveBufferLimiter.Buffer buffered;
   private volatile Consumer<RequestException> abort = reason -> {};
   private boolean closed;
 
-  /**
-   * Registers the callback that aborts the current gRPC call if its partially received messages
-   * exceed the memory limit.
-   */
-  static void onExceeded(Consumer<RequestException> abort) {
-    onExceeded(Context.current(), CallerInterceptor.caller().client(), abort);
+  private InboundMemoryLimit(ReceiveBufferLimiter buffers) {
+    Executor eventLoop = AsyncCalls.eventLoop();
+    buffered = buffers.open(reason -> AsyncCalls.executeOrRun(eventLoop, () -> fail(reason)));
   }
 
+  /** Returns a factory that applies the limit to all calls, except those of services for nodes. */
+  static Factory factory(ReceiveBufferLimiter buffers) {
+    return new Factory() {
+      @Override
+      public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+        return NODE_SERVICES.contains(
+                String.valueOf(MethodDescriptor.extractFullServiceName(method)))
+            ? new ServerStreamTracer() {}
+            : new InboundMemoryLimit(buffers);
+      }
+    };
+  }
+
+  /**
+   * Registers the callback that aborts a call if its partially received messages exceed the memory
+   * limit.
+   */
   static void onExceeded(Context call, ClientKey client, Consumer<RequestException> abort) {
     InboundMemoryLimit current = KEY.get(call);
     if (current != null) {

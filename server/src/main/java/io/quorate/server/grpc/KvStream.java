@@ -16,7 +16,7 @@ import io.quorate.proto.v1.ServerFrame;
 import io.quorate.proto.v1.Topology;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
-import io.quorate.server.api.Caller;
+import io.quorate.server.admission.Ticket;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.Priority;
 import io.quorate.server.api.ReadApi;
@@ -28,7 +28,6 @@ import io.quorate.server.api.WriteApi;
 import io.quorate.server.concurrent.CoalescingSerialTask;
 import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.rpc.GrpcErrorMapper;
-import io.quorate.server.security.Authorizer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -108,12 +107,11 @@ final class KvStream implements StreamObserver<ByteString> {
   private record Admitted(Request request, RequestMemoryLimiter.Reservation memory) {}
 
   private final ServerCallStreamObserver<ServerFrame> frames;
-  final Caller caller;
+  final Ticket ticket;
   private final WriteApi writes;
   private final ReadApi reads;
   private final TopologySource topology;
   private final GrpcErrorMapper errors;
-  private final Authorizer authorizer;
   private final Consumer<KvStream> onClose;
   private final Executor loop;
   private final CoalescingSerialTask task;
@@ -167,23 +165,21 @@ final class KvStream implements StreamObserver<ByteString> {
   KvStream(
       ServerCallStreamObserver<ServerFrame> frames,
       Executor loop,
-      Caller caller,
+      Ticket ticket,
       WriteApi writes,
       ReadApi reads,
       TopologySource topology,
       GrpcErrorMapper errors,
-      Authorizer authorizer,
       Consumer<KvStream> onClose) {
     this.frames = frames;
     this.writes = writes;
     this.reads = reads;
     this.loop = loop;
-    this.caller = caller;
-    this.buffers = RequestMemoryLimiter.ofThisProcess().open(caller.client());
+    this.ticket = ticket;
+    this.buffers = ticket.openMemory();
     this.task = new CoalescingSerialTask(loop, this::step);
     this.topology = topology;
     this.errors = errors;
-    this.authorizer = authorizer;
     this.onClose = onClose;
   }
 
@@ -200,7 +196,7 @@ final class KvStream implements StreamObserver<ByteString> {
   /** Closes the stream with an error, without replying to in-flight requests. */
   void abort(RequestException reason) {
     // Override the outcome with UNKNOWN, because in-flight writes may still be applied.
-    aborted = new RequestException(reason.error().toBuilder().setOutcome(Outcome.UNKNOWN).build());
+    aborted = reason.withOutcome(Outcome.UNKNOWN);
     task.signal();
   }
 
@@ -300,7 +296,7 @@ final class KvStream implements StreamObserver<ByteString> {
   private void dispatchBacklog() {
     try {
       while (nextRequest != null && readerKeepsUp()) {
-        admit(nextRequest, false);
+        admit(nextRequest);
         nextRequest = RequestDecoder.nextRequest(backlog);
       }
     } finally {
@@ -314,36 +310,35 @@ final class KvStream implements StreamObserver<ByteString> {
     }
   }
 
-  /** Dispatches or rejects a request. An urgent one gets a second attempt, with higher limits. */
-  private void admit(ByteString encoded, boolean urgent) {
-    var limiter = RequestMemoryLimiter.ofThisProcess();
-    RequestMemoryLimiter.Reservation memory =
-        limiter.open(caller.client().with(urgent ? Priority.URGENT : Priority.NORMAL));
+  /** Dispatches or rejects a request. */
+  private void admit(ByteString encoded) {
+    RequestMemoryLimiter.Reservation memory = ticket.openMemory();
     try {
       if (draining) {
         throw RequestException.unavailable("this node is shutting down");
       }
-      if (inFlight.get() >= (urgent ? 2 * MAX_IN_FLIGHT : MAX_IN_FLIGHT)) {
+      if (inFlight.get() >= MAX_IN_FLIGHT && inFlight.get() >= maxInFlight(encoded)) {
         throw overloaded(
             MAX_IN_FLIGHT + " requests are already in flight on this stream; retry later");
       }
-      Request request = RequestDecoder.decode(encoded, Request.getDefaultInstance(), memory);
+      Request request =
+          RequestDecoder.decode(encoded, Request.getDefaultInstance(), ticket, memory);
       if (request.getKindCase() == Request.KindCase.KIND_NOT_SET) {
         throw RequestException.invalid(
             "the request is empty, or its type is not supported by this version");
       }
+      ticket.acceptRequest();
       dispatch(new Admitted(request, memory));
     } catch (RequestException e) {
       memory.close();
-      if (!urgent
-          && e.error().getCode() == ErrorCode.OVERLOADED
-          && RequestDecoder.isUrgent(encoded)) {
-        admit(encoded, true);
-      } else {
-        authorizer.countIfLimited(caller, e);
-        enqueueReply(errorReply(RequestDecoder.id(encoded), e), memory);
-      }
+      ticket.countIfLimited(e);
+      enqueueReply(errorReply(RequestDecoder.id(encoded), e), memory);
     }
+  }
+
+  private static int maxInFlight(ByteString request) {
+    Priority priority = RequestDecoder.priority(request, Request.getDefaultInstance());
+    return priority == Priority.URGENT ? 2 * MAX_IN_FLIGHT : MAX_IN_FLIGHT;
   }
 
   private void takeFrame() {
@@ -492,8 +487,7 @@ final class KvStream implements StreamObserver<ByteString> {
         batch.stream().map(admitted -> admitted.request().getRead()).toList();
     // Use a temporary memory reservation for all values of the batch while they are being read.
     // Afterward, each value counts toward the reservation of its own request.
-    RequestMemoryLimiter.Reservation values =
-        RequestMemoryLimiter.ofThisProcess().open(caller.client());
+    RequestMemoryLimiter.Reservation values = ticket.openMemory();
     var replies =
         AsyncCalls.callAll(
             requests.size(), () -> reads.readAll(requests, requestContext(batch, values), loop));
@@ -516,7 +510,7 @@ final class KvStream implements StreamObserver<ByteString> {
     for (Admitted admitted : batch) {
       latest = latest.orLater(deadline(admitted.request()));
     }
-    return new RequestContext(latest, caller, memory);
+    return new RequestContext(latest, ticket.caller(), memory);
   }
 
   private static Deadline deadline(Request request) {

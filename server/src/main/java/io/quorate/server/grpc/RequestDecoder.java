@@ -14,6 +14,9 @@ import io.quorate.command.Limits;
 import io.quorate.proto.WritePriority;
 import io.quorate.proto.v1.ClientFrame;
 import io.quorate.proto.v1.Request;
+import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.admission.Ticket;
+import io.quorate.server.api.Priority;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
 import java.io.IOException;
@@ -70,7 +73,7 @@ final class RequestDecoder {
   // The cast is safe, because a message's parser returns messages of the same type.
   @SuppressWarnings("unchecked")
   static <T extends Message> T decode(
-      ByteString encoded, T type, RequestMemoryLimiter.Reservation memory) {
+      ByteString encoded, T type, Ticket ticket, RequestMemoryLimiter.Reservation memory) {
     try {
       long objects = scan(type, encoded);
       if (objects > MAX_OBJECTS) {
@@ -78,7 +81,8 @@ final class RequestDecoder {
             "request has %d fields and values, but at most %d are allowed; split it into smaller requests"
                 .formatted(objects, MAX_OBJECTS));
       }
-      memory.grow(2L * encoded.size() + objects * DecodedSizeEstimator.OBJECT_BYTES);
+      long bytes = 2L * encoded.size() + objects * DecodedSizeEstimator.OBJECT_BYTES;
+      ticket.reserve(memory, bytes, () -> priority(encoded, type));
       return (T) type.getParserForType().parseFrom(encoded);
     } catch (IOException e) {
       throw malformed(e);
@@ -136,14 +140,18 @@ final class RequestDecoder {
     }
   }
 
-  /** Returns whether an encoded {@link Request} is a small one that obtains or renews a lease. */
-  static boolean isUrgent(ByteString request) {
+  /** Classifies a small write that obtains or renews a lease as urgent. */
+  static Priority priority(ByteString encoded, Message type) {
     try {
-      return request.size() <= MAX_URGENT_BYTES
-          && WritePriority.of(Request.parseFrom(request).getWrite().getOperation())
-              == WritePriority.URGENT;
+      Message request =
+          encoded.size() > MAX_URGENT_BYTES ? type : type.getParserForType().parseFrom(encoded);
+      return (request instanceof Request inFrame ? inFrame.getWrite() : request)
+                  instanceof WriteRequest write
+              && WritePriority.of(write.getOperation()) == WritePriority.URGENT
+          ? Priority.URGENT
+          : Priority.NORMAL;
     } catch (IOException malformed) {
-      return false;
+      return Priority.NORMAL;
     }
   }
 

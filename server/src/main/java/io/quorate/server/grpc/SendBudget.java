@@ -1,13 +1,9 @@
 package io.quorate.server.grpc;
 
-import com.google.common.cache.CacheBuilder;
-import com.google.common.cache.CacheLoader;
-import com.google.common.cache.LoadingCache;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.FairLimit;
 import io.quorate.server.concurrent.CoalescingSerialTask;
-import io.quorate.server.config.HeapShare;
 import java.util.LinkedHashSet;
 import java.util.SequencedSet;
 
@@ -18,14 +14,6 @@ import java.util.SequencedSet;
  * FairLimit}, but each may always have one response outstanding. Thread-safe.
  */
 final class SendBudget {
-  private static final FairLimit UNSENT = new FairLimit(HeapShare.WATCH_UNSENT.bytes());
-
-  /** The budgets by remote address. Each one is dropped after the last call of its connection. */
-  private static final LoadingCache<String, SendBudget> BUDGETS =
-      CacheBuilder.newBuilder()
-          .weakValues()
-          .build(CacheLoader.from(connection -> new SendBudget(connection, UNSENT)));
-
   private final ClientKey connection;
 
   /** The limit that all connections share. Access requires its monitor. */
@@ -37,13 +25,9 @@ final class SendBudget {
   @GuardedBy("this")
   private long bytes;
 
-  SendBudget(String connection, FairLimit node) {
-    this.connection = new ClientKey(ClientKey.Kind.CONNECTION, connection);
+  SendBudget(ClientKey connection, FairLimit node) {
+    this.connection = connection;
     this.node = node;
-  }
-
-  static SendBudget of(String connection) {
-    return BUDGETS.getUnchecked(connection);
   }
 
   private synchronized boolean hasRoom() {

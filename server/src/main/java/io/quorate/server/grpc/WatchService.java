@@ -2,78 +2,78 @@ package io.quorate.server.grpc;
 
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
-import com.google.protobuf.ByteString;
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.ServiceDescriptor;
-import io.grpc.stub.ServerCallStreamObserver;
-import io.grpc.stub.ServerCalls;
-import io.grpc.stub.StreamObserver;
 import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.proto.v1.WatchRequest;
 import io.quorate.proto.v1.WatchResponse;
-import io.quorate.server.api.RequestContext;
-import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WatchApi;
+import io.quorate.server.api.WatchApi.WatchStream;
 import io.quorate.server.config.HeapShare;
-import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.rpc.GrpcErrorMapper;
+import io.quorate.server.rpc.RpcCall;
+import io.quorate.server.rpc.RpcStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** Implements the gRPC {@code Watch} service of watch.proto on Netty's event loops. */
-public final class WatchService implements NonBlockingService {
+public record WatchService(WatchApi watches, GrpcErrorMapper errors) implements NonBlockingService {
   /** A limit that leaves room for the longest key and cursor. An open watch keeps its request. */
   private static final int MAX_REQUEST_BYTES = 16 << 10;
 
-  /** The amount of unsent data at which a stream stops taking responses. */
-  static final int READY_THRESHOLD_BYTES = 8 << 10;
-
   private static final long ENCODED_CACHE_BYTES = HeapShare.WATCH_RESPONSES.bytes();
-
-  private final WatchApi watches;
-  private final GrpcErrorMapper errors;
-
-  public WatchService(WatchApi watches, GrpcErrorMapper errors) {
-    this.watches = watches;
-    this.errors = errors;
-  }
 
   @Override
   public ServerServiceDefinition bindService() {
-    MethodDescriptor<ByteString, WatchResponse> method =
-        WatchGrpc.getWatchMethod().toBuilder(RequestDecoder.ENCODED, new SharedEncoder()).build();
-    return ServerServiceDefinition.builder(
-            ServiceDescriptor.newBuilder(WatchGrpc.SERVICE_NAME)
-                .setSchemaDescriptor(WatchGrpc.getServiceDescriptor().getSchemaDescriptor())
-                .addMethod(method)
-                .build())
-        .addMethod(method, ServerCalls.asyncBidiStreamingCall(this::startCall))
-        .build();
+    return NonBlockingService.define(
+        WatchGrpc.SERVICE_NAME,
+        WatchGrpc.getServiceDescriptor().getSchemaDescriptor(),
+        GrpcRpcCall.bindNative(
+            WatchGrpc.getWatchMethod().toBuilder()
+                .setResponseMarshaller(new SharedEncoder())
+                .build(),
+            MAX_REQUEST_BYTES,
+            errors,
+            Responses::new));
   }
 
-  private StreamObserver<ByteString> startCall(StreamObserver<WatchResponse> responses) {
-    ((ServerCallStreamObserver<WatchResponse>) responses)
-        .setOnReadyThreshold(READY_THRESHOLD_BYTES);
-    return new SingleRequestCall<>(responses, errors, this::watch);
-  }
+  private final class Responses implements RpcStream<WatchRequest, WatchResponse> {
+    private final RpcCall call;
+    private CompletableFuture<WatchStream> opening = new CompletableFuture<>();
+    private volatile @Nullable WatchStream stream;
 
-  private void watch(ByteString encoded, SingleRequestCall<WatchResponse> exchange) {
-    if (encoded.size() > MAX_REQUEST_BYTES) {
-      throw RequestException.tooLarge(
-          "watch request has %d bytes, but at most %d are allowed"
-              .formatted(encoded.size(), MAX_REQUEST_BYTES));
+    Responses(RpcCall call) {
+      this.call = call;
     }
-    var request =
-        RequestDecoder.decode(encoded, WatchRequest.getDefaultInstance(), exchange.memory());
-    RequestContext context =
-        KvService.requestContext(request.getOptions().getTimeoutMs(), exchange.memory());
-    new WatchCall(exchange, errors, SendBudget.of(context.caller().name()))
-        .start(AsyncCalls.call(() -> watches.watch(request, context)));
+
+    @Override
+    public CompletableFuture<?> receive(WatchRequest request) {
+      opening = watches.watch(request, call.context(request.getOptions().getTimeoutMs()));
+      return opening.thenAccept(
+          opened -> {
+            opened.onAvailable(call::wake);
+            stream = opened;
+          });
+    }
+
+    @Override
+    public @Nullable WatchResponse poll(int maxBytes) {
+      if (stream == null) {
+        return null;
+      }
+      return maxBytes == Integer.MAX_VALUE ? stream.poll() : stream.pollRecent(maxBytes);
+    }
+
+    @Override
+    public void close() {
+      var _ = opening.thenAccept(WatchStream::close);
+    }
   }
 
   /** Serializes a response only once, although it is sent to all watchers of its target. */

@@ -17,12 +17,6 @@ import org.eclipse.jetty.util.thread.Invocable;
 
 /** Reads an HTTP request body without blocking, and completes with the body's bytes. */
 final class BodyReader extends CompletableFuture<byte[]> implements Invocable.Task {
-  /**
-   * The limit is a sixteenth of the heap. A growing buffer can be twice the size of its content.
-   */
-  private static final ReceiveBufferLimiter BUFFERS =
-      new ReceiveBufferLimiter(Runtime.getRuntime().maxMemory() / 16);
-
   private final Request request;
   private final int maxBytes;
   private final InvocationType invocationType;
@@ -36,12 +30,17 @@ final class BodyReader extends CompletableFuture<byte[]> implements Invocable.Ta
    * @param invocationType whether the stages that depend on this future may block. If they do not,
    *     Jetty runs them on its selector thread
    */
-  BodyReader(Request request, ClientKey client, int maxBytes, InvocationType invocationType) {
+  BodyReader(
+      Request request,
+      ReceiveBufferLimiter buffers,
+      ClientKey client,
+      int maxBytes,
+      InvocationType invocationType) {
     this.invocationType = invocationType;
     this.request = request;
     this.maxBytes = maxBytes;
     Executor pool = request.getComponents().getExecutor();
-    this.memory = BUFFERS.open(reason -> AsyncCalls.executeOrRun(pool, () -> abort(reason)));
+    this.memory = buffers.open(reason -> AsyncCalls.executeOrRun(pool, () -> abort(reason)));
     memory.chargeTo(client);
   }
 

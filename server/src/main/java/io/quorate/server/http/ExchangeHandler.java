@@ -4,7 +4,6 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.http.route.HttpException;
 import io.quorate.server.http.route.KvRequestExecutor;
 import io.quorate.server.rpc.RpcService;
@@ -89,8 +88,7 @@ final class ExchangeHandler extends Handler.Abstract.NonBlocking {
 
   private HttpRequestExchange begin(Request request, Response response, Callback callback) {
     inFlight.incrementAndGet();
-    RequestMemoryLimiter.Reservation memory =
-        RequestMemoryLimiter.ofThisProcess().open(ClientKey.UNIDENTIFIED);
+    var memory = config.admission().process().requests().open(ClientKey.UNIDENTIFIED);
     return new HttpRequestExchange(
         config,
         errors,

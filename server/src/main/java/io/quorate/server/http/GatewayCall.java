@@ -4,6 +4,7 @@ import com.google.common.collect.ImmutableMap;
 import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.Message;
 import com.google.rpc.Code;
+import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
@@ -78,7 +79,7 @@ final class GatewayCall extends RpcCall {
 
   /** Streams events from few threads, because each keeps a native copy of its largest chunk. */
   private static Executor pool(RpcMethod method, Request request) {
-    return method.isPassive() ? AsyncCalls.SCANS : request.getComponents().getExecutor();
+    return method.type().isPassive() ? AsyncCalls.SCANS : request.getComponents().getExecutor();
   }
 
   void open() {
@@ -86,23 +87,22 @@ final class GatewayCall extends RpcCall {
   }
 
   @Override
-  protected void onAdmitted(boolean authenticated) {
+  protected void admitConnection(ClientKey host) {
+    exchange.admitConnection(host);
+  }
+
+  @Override
+  protected void onAdmitted() {
     if (!request.getMethod().equals("POST")) {
       throw new RpcException(Code.UNIMPLEMENTED, "this endpoint requires the method POST");
     }
     try {
-      config.access().checkGateway(method.mutating(), caller(), request.getHeaders()::get);
+      config.guard().checkGateway(method.mutating(), caller(), request.getHeaders()::get);
     } catch (HttpException e) {
       throw toRpcException(e);
     }
-    memory.transferTo(method.shareOf(caller()));
-    if (authenticated) {
-      exchange.admitConnection(caller());
-    }
-    int maxBytes = Math.min(config.maxBodyBytes(), method.maxRequestBytes());
-    var body = new BodyReader(request, method.shareOf(caller()), maxBytes, InvocationType.BLOCKING);
-    body.run();
-    exchange.failRequestUnlessDone(body);
+    memory.transferTo(ticket().client());
+    var body = exchange.readBody(ticket(), method.maxRequestBytes(), InvocationType.BLOCKING);
     bodyRead = body.thenAcceptAsync(this::parse, executor());
     AsyncCalls.whenDone(
         bodyRead,
@@ -126,13 +126,13 @@ final class GatewayCall extends RpcCall {
     memory.grow(HttpRequestExchange.BODY_COPIES * body.length + ApiJson.heapBytes(body));
     requestBytes = memory.bytes();
     List<Message> messages = GatewayJson.parse(body, method.prototype());
-    if (method.kind() != RpcMethod.Kind.BIDIRECTIONAL && messages.size() != 1) {
+    if (!method.bidirectional() && messages.size() != 1) {
       if (!messages.isEmpty()) {
         throw RequestException.invalid("the request body must be a single JSON object");
       }
       messages = List.of(method.prototype());
     }
-    if (method.isPassive()) {
+    if (method.type().isPassive()) {
       beginLongRequest();
     }
     requests = new ArrayDeque<>(messages);

@@ -1,5 +1,6 @@
 package io.quorate.server.http;
 
+import io.quorate.server.admission.Admission;
 import io.quorate.server.config.ClientLimits;
 import io.quorate.server.config.EffectiveSetting;
 import io.quorate.server.config.MonitoringSettings;
@@ -7,7 +8,6 @@ import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.ReplicationSettings;
 import io.quorate.server.config.RequestSettings;
-import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.TransportSecurity;
 import java.time.Duration;
 import java.util.List;
@@ -29,7 +29,8 @@ public record HttpConfig(
     String host,
     int port,
     TransportSecurity security,
-    AccessControl access,
+    Admission admission,
+    HttpGuard guard,
     Duration clientTimeout,
     int maxBodyBytes,
     ClientLimits connections,
@@ -39,8 +40,7 @@ public record HttpConfig(
     List<EffectiveSetting> settings) {
   public static final Duration DEFAULT_CLIENT_TIMEOUT = Duration.ofSeconds(30);
 
-  public static HttpConfig of(
-      NodeConfig config, TransportSecurity security, Authorizer authorizer) {
+  public static HttpConfig of(NodeConfig config, TransportSecurity security, Admission admission) {
     List<String> hosts =
         Stream.concat(
                 Stream.of(config.advertiseHost()),
@@ -50,8 +50,8 @@ public record HttpConfig(
         config.get(NetworkSettings.LISTEN_HOST),
         config.get(NetworkSettings.HTTP_PORT),
         security,
-        new AccessControl(
-            authorizer, config.isLocal(), config.get(NetworkSettings.INSECURE), hosts),
+        admission,
+        new HttpGuard(config.isLocal(), config.get(NetworkSettings.INSECURE), hosts),
         DEFAULT_CLIENT_TIMEOUT,
         config.get(RequestSettings.MESSAGE_BYTES),
         config.connectionLimits(),

@@ -3,11 +3,15 @@ package io.quorate.server.http;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.TraceContext;
+import io.quorate.server.admission.CallType;
+import io.quorate.server.admission.Ticket;
 import io.quorate.server.api.Caller;
+import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.Credentials;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.LimitExceededException;
+import io.quorate.server.api.Priority;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
@@ -27,6 +31,7 @@ import io.quorate.server.rpc.RpcMethod;
 import io.quorate.server.rpc.RpcService;
 import io.quorate.server.security.AuditParameters;
 import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.CommandText;
 import io.quorate.server.security.Rule;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -141,7 +146,7 @@ final class HttpRequestExchange {
   }
 
   private boolean isNonBlocking(Route<?, ?> route) {
-    return route.nonBlocking()
+    return route.traits().contains(Route.Trait.NON_BLOCKING)
         && request.getLength() <= MAX_NON_BLOCKING_BODY_BYTES
         && !request.getHeaders().contains(HttpHeader.TRANSFER_ENCODING);
   }
@@ -183,37 +188,33 @@ final class HttpRequestExchange {
 
   private CompletableFuture<HttpReply> dispatch(Router.Match match) {
     Route<?, ?> route = match.route();
-    Caller caller = config.access().check(route, caller(), request.getHeaders()::get);
-    memory.transferTo(caller.client());
-    Authorizer authorizer = config.access().authorizer();
-    Authorizer.Registration slot;
-    try {
-      if (route.rule() == Rule.AUTHENTICATED) {
-        admitConnection(caller);
-      }
-      slot = config.access().admit(route, caller);
-    } catch (RequestException e) {
-      authorizer.countIfLimited(caller, e);
-      throw e;
+    config.guard().checkBrowser(route, request.getHeaders()::get);
+    Ticket ticket = config.admission().admit(route.callType(), caller(), this::admitConnection);
+    memory.transferTo(ticket.client());
+    boolean streams = ticket.type().kind() == CallType.Kind.WATCH;
+    if (streams) {
+      Request.addCompletionListener(request, _ -> ticket.close());
     }
-    CompletableFuture<HttpReply> reply =
-        AsyncCalls.call(() -> dispatch(route, match.layout(), match.parameters(), caller, slot))
-            .whenComplete(
-                (_, failure) -> {
-                  slot.close();
-                  if (!handled) {
-                    authorizer.countIfLimited(caller, failure);
-                  }
-                });
-    return reply.exceptionallyCompose(failure -> redirectOrFail(route, failure));
+    return AsyncCalls.call(() -> dispatch(route, match.layout(), match.parameters(), ticket))
+        .whenComplete(
+            (_, failure) -> {
+              // The client may send its next request as soon as it has the response.
+              if (!streams) {
+                ticket.close();
+              }
+              if (!handled) {
+                ticket.countIfLimited(failure);
+              }
+            })
+        .exceptionallyCompose(failure -> redirectOrFail(route, failure));
   }
 
-  void admitConnection(Caller caller) {
+  void admitConnection(ClientKey host) {
     if (request.getConnectionMetaData().getConnector() instanceof LocalConnector) {
       return; // HttpWarmup uses no socket.
     }
     try {
-      HttpConnectionLimit.of(request).admit(request, caller);
+      HttpConnectionLimit.of(request).admit(request, host);
     } catch (LimitExceededException e) {
       responseHeaders.put("Connection", "close");
       throw e;
@@ -243,38 +244,31 @@ final class HttpRequestExchange {
   }
 
   private <Q> CompletableFuture<HttpReply> dispatch(
-      Route<Q, ?> route,
-      RequestLayout layout,
-      Map<String, String> parameters,
-      Caller caller,
-      Authorizer.Registration slot) {
+      Route<Q, ?> route, RequestLayout layout, Map<String, String> parameters, Ticket ticket) {
+    config.guard().checkAnonymous(route.mutating(), ticket.caller());
     RequestDecoder<Q> decoder = new RequestDecoder<>(route, layout, parameters, request);
     if (!layout.hasBody() && (route.kind() == Route.Kind.UNVERSIONED || !hasContent())) {
-      return call(route, decoder, null, caller, slot);
+      return call(route, decoder, null, ticket);
     }
     return (hasContent()
-            ? readBody(route, layout, caller)
+            ? readBody(route, layout, ticket)
             : CompletableFuture.completedFuture(NO_FIELDS))
         .thenCompose(
             body -> {
               memory.grow(BODY_COPIES * body.length);
               memory.grow(ApiJson.heapBytes(body));
-              // The client can delay its body until after it has lost access.
-              return call(route, decoder, body, config.access().authorize(route, caller), slot);
+              return call(route, decoder, body, ticket);
             });
   }
 
   private <Q> CompletableFuture<HttpReply> call(
-      Route<Q, ?> route,
-      RequestDecoder<Q> decoder,
-      byte @Nullable [] body,
-      Caller caller,
-      Authorizer.Registration slot) {
+      Route<Q, ?> route, RequestDecoder<Q> decoder, byte @Nullable [] body, Ticket ticket) {
+    ticket.acceptRequest();
     Q fields = decoder.decode(body);
     CallOptions options = decoder.options();
     var context =
         withTraceParent(
-            new RequestContext(Deadline.ofRequest(options.timeoutMs()), caller, memory));
+            new RequestContext(Deadline.ofRequest(options.timeoutMs()), ticket.caller(), memory));
     var call =
         new ApiCall(
             requests,
@@ -282,7 +276,7 @@ final class HttpRequestExchange {
             options,
             IdempotencyHeader.parse(route, request, body),
             context,
-            slot,
+            ticket,
             route.statuses().getFirst(),
             responseHeaders);
     return handle(route, fields, call).thenApply(content -> encode(route, call.status(), content));
@@ -302,20 +296,19 @@ final class HttpRequestExchange {
   private <Q, A> CompletableFuture<A> handle(Route<Q, A> route, Q fields, ApiCall call) {
     handled = true;
     Caller caller = call.context().caller();
+    Authorizer authorizer = config.admission().authorizer();
     Supplier<CompletableFuture<A>> handler = () -> route.handler().handle(fields, call);
     CompletableFuture<A> result =
         route.rule() == Rule.CLUSTER_ADMIN
-            ? AdminRequestExecutor.run(() -> config.access().confirm(route, caller))
+            ? AdminRequestExecutor.run(() -> confirm(authorizer, route, caller))
                 .thenCompose(_ -> handler.get())
             : AsyncCalls.call(handler);
     if (route.rule().isAdmin()) {
-      config
-          .access()
-          .authorizer()
+      authorizer
           .audit()
           .adminAction(
               caller,
-              AccessControl.action(route),
+              call.ticket().type().action(),
               AuditParameters.sanitize(ApiJson.toTree(fields)),
               result.exceptionally(
                   failure -> {
@@ -328,6 +321,13 @@ final class HttpRequestExchange {
                   }));
     }
     return result;
+  }
+
+  /** Returns the caller once {@link Authorizer#confirm} has accepted it. Blocks. */
+  private static Caller confirm(Authorizer authorizer, Route<?, ?> route, Caller caller) {
+    boolean debug = route.path().startsWith("/v1/debug/");
+    authorizer.confirm(caller, debug ? "debug bundle" : CommandText.UNKNOWN);
+    return caller;
   }
 
   /** Returns the client, with the credentials of its Authorization header or its connection. */
@@ -355,21 +355,19 @@ final class HttpRequestExchange {
 
   /** Reads the body. An empty one stands for an empty object, whatever its type. */
   private CompletableFuture<byte[]> readBody(
-      Route<?, ?> route, RequestLayout layout, Caller caller) {
+      Route<?, ?> route, RequestLayout layout, Ticket ticket) {
     if (layout.hasBody() && request.getLength() > 0) {
       requireJson();
     }
     if (request.getLength() > config.maxBodyBytes()) {
       throw HttpException.tooLarge(config.maxBodyBytes());
     }
-    BodyReader body =
-        new BodyReader(
-            request,
-            caller.client(),
-            config.maxBodyBytes(),
+    boolean urgent = ticket.type().priority() == Priority.URGENT;
+    var body =
+        readBody(
+            ticket,
+            urgent ? Priority.MAX_URGENT_BYTES : Integer.MAX_VALUE,
             isNonBlocking(route) ? InvocationType.NON_BLOCKING : InvocationType.BLOCKING);
-    body.run();
-    failRequestUnlessDone(body);
     // Some clients send a request without a body as an empty chunked one.
     return !layout.hasBody() || request.getLength() > 0
         ? body
@@ -381,6 +379,16 @@ final class HttpRequestExchange {
               requireJson();
               return bytes;
             });
+  }
+
+  /** Starts to read the body, which must not exceed {@code maxBytes} or the configured limit. */
+  CompletableFuture<byte[]> readBody(Ticket ticket, int maxBytes, InvocationType next) {
+    var buffers = config.admission().process().httpBuffers();
+    int limit = Math.min(maxBytes, config.maxBodyBytes());
+    var body = new BodyReader(request, buffers, ticket.client(), limit, next);
+    body.run();
+    failRequestUnlessDone(body);
+    return body;
   }
 
   private void requireJson() {
@@ -446,7 +454,7 @@ final class HttpRequestExchange {
                 new TimeoutException("timed out waiting for the client to read the response")));
   }
 
-  void failRequestUnlessDone(CompletableFuture<?> read) {
+  private void failRequestUnlessDone(CompletableFuture<?> read) {
     scheduleTimeout(read, () -> request.fail(new TimeoutException()));
   }
 

@@ -146,7 +146,7 @@ public final class HttpServer implements AutoCloseable {
     routes.addAll(new LoadRoutes(admin).all());
     routes.addAll(new MemberRoutes(admin).all());
     routes.addAll(new NodeRoutes(admin).all());
-    routes.addAll(new BackupRoutes(() -> backups, config.access().authorizer()).all());
+    routes.addAll(new BackupRoutes(() -> backups, config.admission().authorizer()).all());
     routes.addAll(new AuthRoutes(admin).all());
     routes.addAll(new DebugRoutes(config.settings()).all());
     routes.addAll(
@@ -218,7 +218,7 @@ public final class HttpServer implements AutoCloseable {
       Class<A> responseType,
       Function<Q, Optional<String>> failureReason,
       Function<Optional<String>, A> reply) {
-    Authorizer authorizer = config.access().authorizer();
+    Authorizer authorizer = config.admission().authorizer();
     return new Route<>(
         Rule.PUBLIC,
         "GET",

@@ -2,10 +2,10 @@ package io.quorate.server.http;
 
 import com.google.protobuf.ByteString;
 import io.quorate.proto.v1.WriteReply;
+import io.quorate.server.admission.Admission;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.WriteApi;
 import io.quorate.server.http.route.KvRequestExecutor;
-import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.TransportSecurity;
 import java.time.Duration;
 import java.util.List;
@@ -57,7 +57,8 @@ final class HttpWarmup {
             real.host(),
             0,
             TransportSecurity.DISABLED,
-            new AccessControl(Authorizer.DISABLED, true, false, List.of()),
+            Admission.unrestricted(),
+            new HttpGuard(true, false, List.of()),
             real.clientTimeout(),
             PUT.length(),
             real.connections(),

@@ -59,7 +59,7 @@ final class JettyListener implements AutoCloseable {
    */
   static JettyListener open(HttpConfig config, Handler handler, Request.Handler errors) {
     Server server = new Server(createThreadPool());
-    long capacity = HttpConnectionLimit.capacityOfThisProcess();
+    long capacity = HttpConnectionLimit.capacity(config.admission().process());
     int maxConnections = HttpConnectionLimit.maxConnections(config.connections(), capacity);
     ProtocolDetector detector =
         ProtocolDetector.create(

@@ -11,6 +11,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.RecallEstimate;
+import io.quorate.server.admission.ProcessResources;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.WriteApi;
@@ -67,11 +68,11 @@ public final class Metrics implements AutoCloseable {
    *
    * @param peerId this node's Raft peer ID
    */
-  public Metrics(String cluster, String node, String peerId) {
+  public Metrics(String cluster, String node, String peerId, ProcessResources resources) {
     this.node = node;
     this.peerId = peerId;
     registry.config().commonTags("cluster", cluster, "node", node);
-    process = new ProcessMetrics(registry);
+    process = new ProcessMetrics(registry, resources);
     RequestCounters.register(registry);
     entryOperations =
         DistributionSummary.builder("quorate.proposal.entry.operations")

@@ -11,6 +11,7 @@ import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.core.instrument.config.MeterFilter;
+import io.quorate.server.admission.ProcessResources;
 import io.quorate.server.api.MemoryMonitor;
 import io.quorate.server.api.RequestMemoryLimiter;
 import java.util.List;
@@ -25,7 +26,7 @@ final class ProcessMetrics implements AutoCloseable {
   private final ProcessHandle process = ProcessHandle.current();
 
   /** Registers the meters. The registry must still be empty, because this adds filters to it. */
-  ProcessMetrics(MeterRegistry registry) {
+  ProcessMetrics(MeterRegistry registry, ProcessResources resources) {
     registry
         .config()
         .meterFilter(MeterFilter.denyNameStartsWith("process.cpu.time"))
@@ -54,12 +55,10 @@ final class ProcessMetrics implements AutoCloseable {
         .description("User and system CPU time used by the process")
         .register(registry);
     meters = new Meters(registry);
-    registerMemory();
+    registerMemory(resources.monitor(), resources.requests());
   }
 
-  private void registerMemory() {
-    MemoryMonitor monitor = MemoryMonitor.ofThisProcess();
-    RequestMemoryLimiter requests = RequestMemoryLimiter.ofThisProcess();
+  private void registerMemory(MemoryMonitor monitor, RequestMemoryLimiter requests) {
     meters.gauge(
         "quorate.memory.budget.bytes",
         "The memory budget of the process; 0 if it has none",

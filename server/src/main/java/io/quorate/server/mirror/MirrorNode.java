@@ -82,7 +82,9 @@ public final class MirrorNode extends AbstractNode {
       directory.requireNoMemberData();
       this.disk = resources.add(DiskSpaceMonitor.start(config));
       this.state =
-          resources.add(new MirrorState(config, directory, disk, security.mode().acceptsTls()));
+          resources.add(
+              new MirrorState(
+                  config, directory, disk, process.files(), security.mode().acceptsTls()));
       AuthPolicyStore policies = state.policies();
       this.authorizer = startAuthorizer(policies);
       // Otherwise anyone could bypass access control by posing as a node.
@@ -101,7 +103,8 @@ public final class MirrorNode extends AbstractNode {
               : new UpstreamSource(context);
       resources.add(source);
       this.promoter = resources.add(new MirrorPromoter(config, state, source, reporter, security));
-      this.metrics = resources.add(new Metrics(config.cluster(), name, directory.nodeId()));
+      this.metrics =
+          resources.add(new Metrics(config.cluster(), name, directory.nodeId(), process));
       var readSource = new MirrorReads.Source(directory.nodeId(), state, source);
       var pipeline =
           ReadPipeline.open(
@@ -231,7 +234,8 @@ public final class MirrorNode extends AbstractNode {
         (writes, _, _) ->
             Collections.nCopies(
                 writes.size(), CompletableFuture.<WriteReply>failedFuture(source.readOnlyError()));
-    var embedding = new EmbeddingReads(reads, resources.add(new Embedders(config)));
+    var embedding =
+        new EmbeddingReads(reads, resources.add(new Embedders(config, process.requests())));
     KvApi api = metrics.metered(new KvApi(rejectWrites, embedding, this::watch));
     if (!source.confirmsReads()) {
       api = new KvApi(api.writes(), new MirrorReads.EventualByDefault(api.reads()), api.watches());

@@ -9,6 +9,7 @@ import io.quorate.proto.internal.v1.LogBatch;
 import io.quorate.proto.internal.v1.ShippedEntry;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
+import io.quorate.server.admission.FileDescriptorBudget;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.BackgroundTask;
@@ -93,7 +94,12 @@ final class MirrorState implements AutoCloseable {
   private volatile long lastEntryMs;
 
   /** Creates the mirror's directory if necessary, without opening the data. */
-  MirrorState(NodeConfig config, DataDirectory dataDirectory, DiskSpaceMonitor disk, boolean tls)
+  MirrorState(
+      NodeConfig config,
+      DataDirectory dataDirectory,
+      DiskSpaceMonitor disk,
+      FileDescriptorBudget files,
+      boolean tls)
       throws IOException {
     this.config = config;
     this.dataDirectory = dataDirectory;
@@ -113,7 +119,8 @@ final class MirrorState implements AutoCloseable {
     local.observeWith(opened -> policies.onApplied(opened.applied(), opened.authPolicy()));
     resources.add(this::closeEngine);
     this.indexes =
-        resources.add(new SearchIndexes(directory.root(), local, disk::usage, this::onCorruption));
+        resources.add(
+            new SearchIndexes(directory.root(), local, disk::usage, files, this::onCorruption));
     local.indexes(indexes::of);
     this.snapshots = newSnapshotOrigin();
   }

@@ -3,6 +3,7 @@ package io.quorate.server.node;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.SettingsStatus;
+import io.quorate.server.admission.ProcessResources;
 import io.quorate.server.api.AuthPolicySource;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.CloseableStack;
@@ -41,6 +42,7 @@ public abstract class AbstractNode implements ServerNode {
   private static final Logger LOG = LoggerFactory.getLogger(AbstractNode.class);
 
   protected final NodeConfig config;
+  protected final ProcessResources process = ProcessResources.ofThisProcess();
   protected final CloseableStack resources = new CloseableStack();
   protected final FatalErrorHandler fatalErrors;
   protected final TransportSecurity security;

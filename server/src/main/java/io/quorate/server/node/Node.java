@@ -190,7 +190,8 @@ public final class Node extends AbstractNode {
           threads.submit(
               () ->
                   ratisResources.add(
-                      new RaftServerHost(directory.nodeId(), settings, peers, config)));
+                      new RaftServerHost(
+                          directory.nodeId(), settings, peers, process.files(), config)));
       Future<?> libraries =
           threads.submit(
               () -> {
@@ -271,6 +272,7 @@ public final class Node extends AbstractNode {
             this::settingsStatus,
             security,
             authorizer,
+            process,
             tracing,
             load,
             profile,

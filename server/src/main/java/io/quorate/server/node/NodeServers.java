@@ -2,6 +2,7 @@ package io.quorate.server.node;
 
 import io.quorate.server.admin.AdminCallTable;
 import io.quorate.server.admin.AdminServices;
+import io.quorate.server.admission.Admission;
 import io.quorate.server.api.GroupIdentities;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.TopologySource;
@@ -61,17 +62,17 @@ public final class NodeServers {
     this.node = node;
     this.config = node.config;
     this.authorizer = authorizer;
+    var admission = new Admission(authorizer, node.process, config.connectionLimits());
     this.health = health;
     this.admin = admin;
     this.errors = new GrpcErrorMapper(config.nodeName());
-    this.grpc =
-        new GrpcServer(config, errors, health::notServingMessage, node.security, authorizer);
+    this.grpc = new GrpcServer(config, errors, health::notServingMessage, node.security, admission);
     this.http =
-        new HttpServer(HttpConfig.of(config, node.security, authorizer), errors, health, admin);
+        new HttpServer(HttpConfig.of(config, node.security, admission), errors, health, admin);
     boolean member = node instanceof Node;
     this.etcd =
         member && config.get(EtcdSettings.ENABLED)
-            ? new EtcdServer(config, authorizer, errors, health::notServingMessage)
+            ? new EtcdServer(config, admission, errors, health::notServingMessage)
             : null;
     RpcService refusal = member ? EtcdRefusal.DISABLED : EtcdRefusal.MIRROR;
     RpcService extension = etcd == null ? refusal : etcd.service();
@@ -129,23 +130,27 @@ public final class NodeServers {
       intercepted = interceptor.intercept(intercepted);
     }
     KvApi api = node.tracing.decorate(node.load.decorate(intercepted));
-    var overGrpc = new AuthorizedKv(authorizer, api, true);
-    var overHttp = new AuthorizedKv(authorizer, api, false);
-    var httpApi = new KvApi(overHttp, overHttp, overHttp);
-    var service = new KvService(overGrpc, overGrpc, topology, errors, authorizer);
-    var locks = new LockService(httpApi, api.watches(), config.lockWaitLimits(), epochOfRevision);
-    clients = new ClientServices(service, locks, httpApi);
+    var checks = new AuthorizedKv(authorizer, api);
+    var authorized = new KvApi(checks, checks, checks);
+    var service = new KvService(checks, checks, topology, errors);
+    var locks =
+        new LockService(
+            authorized,
+            api.watches(),
+            config.lockWaitLimits(),
+            node.process.requests(),
+            epochOfRevision);
+    clients = new ClientServices(service, locks, authorized);
     node.load.setStreams(
         () ->
             etcd == null
                 ? service.callers()
                 : Stream.concat(service.callers().stream(), etcd.callers()).toList());
     grpc.add(service);
-    // The interceptor counts a watch toward the rate limit, like any other call.
-    grpc.add(new WatchService(overHttp, errors));
+    grpc.add(new WatchService(checks, errors));
     grpc.add(new GrpcLockService(locks, errors));
     http.serveLocks(locks);
-    http.serve(httpApi);
+    http.serve(authorized);
   }
 
   /** Serves etcd's API, if it is on, through the request path of {@link #serveClients}. */

@@ -126,8 +126,8 @@ public final class PeerRequestDispatcher implements AutoCloseable {
   }
 
   /** Registers the API that executes the writes that other members forward to this node. */
-  public void onForwardedWrites(WriteApi api) {
-    onRequest(KindCase.FORWARD, (peer, frame) -> forward(api, frame.getForward(), peer));
+  public void onForwardedWrites(WriteApi api, RequestMemoryLimiter limiter) {
+    onRequest(KindCase.FORWARD, (peer, frame) -> forward(api, limiter, frame.getForward(), peer));
   }
 
   /**
@@ -333,7 +333,7 @@ public final class PeerRequestDispatcher implements AutoCloseable {
   }
 
   private CompletableFuture<PeerFrame.Builder> forward(
-      WriteApi api, ForwardRequest request, String peer) {
+      WriteApi api, RequestMemoryLimiter limiter, ForwardRequest request, String peer) {
     List<WriteRequest> writes = request.getWritesList();
     Deadline latest = Deadline.ofRequest(1);
     for (WriteRequest write : writes) {
@@ -348,9 +348,7 @@ public final class PeerRequestDispatcher implements AutoCloseable {
                 consensus.membership().nameOf(peer),
                 new Credentials.Delegated(client)));
     ClientKey owner = ClientKey.of(client.getUser(), client.getAddress());
-    var memory =
-        RequestMemoryLimiter.ofThisProcess()
-            .open(request.getUrgent() ? owner.with(Priority.URGENT) : owner);
+    var memory = limiter.open(request.getUrgent() ? owner.with(Priority.URGENT) : owner);
     memory.grow(writes.stream().mapToLong(PeerRequestDispatcher::heapBytes).sum());
     List<CompletableFuture<ForwardResult>> results =
         AsyncCalls.callAll(

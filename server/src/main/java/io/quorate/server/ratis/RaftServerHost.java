@@ -3,6 +3,7 @@ package io.quorate.server.ratis;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.ratis.QuorateStateMachine;
 import io.quorate.ratis.StateMachineHost;
+import io.quorate.server.admission.FileDescriptorBudget;
 import io.quorate.server.concurrent.FatalErrorHandler;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.NodeConfig;
@@ -13,7 +14,6 @@ import io.quorate.server.ratis.workaround.FastLogWriterShutdown;
 import io.quorate.server.ratis.workaround.RaftRecipientInterceptor;
 import io.quorate.server.ratis.workaround.TcpUserTimeout;
 import io.quorate.server.security.PeerVerifier;
-import io.quorate.server.storage.disk.FileDescriptorBudget;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -91,24 +91,33 @@ public final class RaftServerHost implements AutoCloseable {
       List<ServerInterceptor> interceptors) {}
 
   /**
-   * Creates the server without opening its port.
+   * Creates a server that has no real clients, without opening its port.
    *
    * @param self this node's peer ID, which is the same in all groups
    * @param settings the settings for the port; each group supplies its own remaining settings
    * @param peers the verifier of incoming calls, whose TLS state also applies to outgoing calls
    */
   public RaftServerHost(String self, RaftSettings settings, PeerVerifier peers) throws IOException {
-    this(self, settings, peers, List.of());
+    this(self, settings, peers, FileDescriptorBudget.create(), List.of());
   }
 
   /** Creates a server whose calls first pass the node's {@link NodeConfig#interceptors}. */
-  public RaftServerHost(String self, RaftSettings settings, PeerVerifier peers, NodeConfig config)
+  public RaftServerHost(
+      String self,
+      RaftSettings settings,
+      PeerVerifier peers,
+      FileDescriptorBudget files,
+      NodeConfig config)
       throws IOException {
-    this(self, settings, peers, config.interceptors(ServerInterceptor.class));
+    this(self, settings, peers, files, config.interceptors(ServerInterceptor.class));
   }
 
   private RaftServerHost(
-      String self, RaftSettings settings, PeerVerifier peers, List<ServerInterceptor> added)
+      String self,
+      RaftSettings settings,
+      PeerVerifier peers,
+      FileDescriptorBudget files,
+      List<ServerInterceptor> added)
       throws IOException {
     AppendReplyExecutor.install();
     TcpUserTimeout.install(settings.requestTimeout());
@@ -122,9 +131,7 @@ public final class RaftServerHost implements AutoCloseable {
           added.forEach(builder::intercept);
           return builder
               .addStreamTracerFactory(slowTransfers)
-              .protocolNegotiator(
-                  new RatisConnectionLimiter(
-                      FileDescriptorBudget.ofThisProcess(), peers.security()))
+              .protocolNegotiator(new RatisConnectionLimiter(files, peers.security()))
               // Use keepalives to close connections from peers that have disappeared and from
               // unrelated clients.
               .keepAliveTime(1, TimeUnit.MINUTES)

@@ -1,9 +1,9 @@
 package io.quorate.server.ratis;
 
+import io.quorate.server.admission.FileDescriptorBudget;
 import io.quorate.server.security.PortGuard;
 import io.quorate.server.security.TlsContextCache;
 import io.quorate.server.security.TransportSecurity;
-import io.quorate.server.storage.disk.FileDescriptorBudget;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.thirdparty.io.grpc.netty.GrpcHttp2ConnectionHandler;

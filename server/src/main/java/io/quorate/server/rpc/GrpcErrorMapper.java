@@ -2,6 +2,7 @@ package io.quorate.server.rpc;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.rpc.Code;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.command.InvalidCommandException;
@@ -85,6 +86,14 @@ public final class GrpcErrorMapper {
 
   public static StatusRuntimeException toStatus(Error error) {
     return withDetails(grpcCode(error), error);
+  }
+
+  /** Like {@link #toStatus(Throwable)}, for an {@link RpcCall}. */
+  public RpcException toRpcException(Throwable failure) {
+    StatusRuntimeException error = toStatus(failure);
+    Status status = error.getStatus();
+    return new RpcException(
+        Code.forNumber(status.getCode().value()), status.getDescription(), error.getTrailers());
   }
 
   /**

@@ -2,13 +2,21 @@ package io.quorate.server.rpc;
 
 import com.google.protobuf.Message;
 import com.google.rpc.Code;
+import io.quorate.server.admission.Admission;
+import io.quorate.server.admission.Ticket;
 import io.quorate.server.api.Caller;
+import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.ExceptionCauses;
+import io.quorate.server.api.LimitExceededException;
+import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.concurrent.CoalescingSerialTask;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -21,13 +29,16 @@ import org.jspecify.annotations.Nullable;
  * executor.
  */
 public abstract class RpcCall {
+  private static final int LARGE_REPLY_BYTES = 16 << 10;
+
   protected final RpcMethod method;
   protected final CoalescingSerialTask task;
   protected volatile boolean writeBegun;
+  protected volatile @Nullable Ticket ticket;
 
   private final Executor executor;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
-  private volatile Caller caller;
+  private final Caller sender;
   private volatile @Nullable Throwable failure;
   private volatile boolean receiving;
 
@@ -35,11 +46,12 @@ public abstract class RpcCall {
   private Function<Throwable, RpcException> errors = RpcException.class::cast;
   private @Nullable RpcStream<?, ? extends Message> stream;
   private Function<Message, CompletableFuture<?>> receiver = CompletableFuture::completedFuture;
+  private RequestMemoryLimiter.@Nullable Reservation requestMemory;
   private boolean requestsEnded;
 
-  protected RpcCall(RpcMethod method, Caller caller, Executor executor) {
+  protected RpcCall(RpcMethod method, Caller sender, Executor executor) {
     this.method = method;
-    this.caller = caller;
+    this.sender = sender;
     this.executor = executor;
     this.task =
         new CoalescingSerialTask(work -> AsyncCalls.executeOrRun(executor, work), this::step);
@@ -56,8 +68,11 @@ public abstract class RpcCall {
 
   public abstract boolean isEncrypted();
 
-  /** Applies the transport's own limits to the authorized caller, and starts to read requests. */
-  protected abstract void onAdmitted(boolean authenticated);
+  /** Counts the call's connection toward the limit of a host; see {@link Admission#admit}. */
+  protected abstract void admitConnection(ClientKey host);
+
+  /** Applies the transport's own protections to an admitted call, and starts to read requests. */
+  protected abstract void onAdmitted();
 
   /**
    * Returns whether {@link #takeRequest} has a request. If not, the transport wakes the call later.
@@ -115,13 +130,14 @@ public abstract class RpcCall {
   }
 
   private void deliver(RpcStream<?, ?> service) {
-    boolean single = method.kind() != RpcMethod.Kind.BIDIRECTIONAL;
+    boolean single = !method.bidirectional();
     if (hasRequest()) {
       receiving = true;
       requestsEnded = single;
-      var memory = RequestMemoryLimiter.ofThisProcess().open(method.shareOf(caller));
+      var memory = ticket().openMemory();
+      requestMemory = memory;
       AsyncCalls.whenDone(
-          AsyncCalls.call(() -> receiver.apply(takeRequest(memory))),
+          AsyncCalls.call(() -> receive(memory)),
           (_, cause) -> {
             memory.close();
             if (cause != null) {
@@ -141,10 +157,47 @@ public abstract class RpcCall {
     }
   }
 
+  private CompletableFuture<?> receive(RequestMemoryLimiter.Reservation memory) {
+    Message request;
+    try {
+      request = takeRequest(memory);
+    } catch (RequestException e) {
+      ticket().countIfLimited(e);
+      throw e;
+    }
+    return accept(request);
+  }
+
+  /**
+   * Applies the caller's rate limit. A stream of requests is slowed down instead of failed, because
+   * its client would reconnect and repeat all of them at once.
+   */
+  private CompletableFuture<?> accept(Message request) {
+    if (ended.isDone()) {
+      return ended;
+    }
+    try {
+      ticket().acceptRequest();
+    } catch (LimitExceededException e) {
+      if (method.bidirectional()) {
+        return AsyncCalls.callOn(after(e.error().getRetryAfterMs()), () -> accept(request));
+      }
+      ticket().countIfLimited(e);
+      throw e;
+    }
+    return receiver.apply(request);
+  }
+
+  private RpcException toError(Throwable failure) {
+    return ExceptionCauses.of(failure) instanceof RpcException exact
+        ? exact
+        : errors.apply(failure);
+  }
+
   private void end(@Nullable Throwable cause) {
     if (ended.complete(null)) {
       try {
-        finish(cause == null ? null : errors.apply(cause));
+        finish(cause == null ? null : toError(cause));
       } finally {
         if (stream != null) {
           stream.close();
@@ -168,14 +221,42 @@ public abstract class RpcCall {
     errors = mapper;
   }
 
+  /** Admits the call until it ends, or throws. A revocation of its caller's access ends it. */
+  public final void admit(Admission admission, Caller unverified) {
+    Ticket admitted = admission.admit(method.type(), unverified, this::admitConnection);
+    ticket = admitted;
+    AsyncCalls.whenDone(ended, (_, _) -> admitted.close());
+    admitted.onRevoked(this::fail);
+    onAdmitted();
+  }
+
+  /** Returns the ticket of a call that has been admitted. */
+  public final Ticket ticket() {
+    return Objects.requireNonNull(ticket);
+  }
+
   /**
-   * Replaces the caller, and throws unless the transport's limits and protections allow the call.
+   * Returns the context for the request that {@link RpcStream#receive} is handling.
    *
-   * @param authenticated whether the method requires authentication
+   * @param timeoutMs the request's timeout, which applies unless the call's deadline is earlier
    */
-  public final void admit(Caller verified, boolean authenticated) {
-    caller = verified;
-    onAdmitted(authenticated);
+  public final RequestContext context(int timeoutMs) {
+    Deadline requested = Deadline.ofRequest(timeoutMs);
+    return new RequestContext(
+            requested.orEarlier(Objects.requireNonNullElse(deadline(), requested)),
+            caller(),
+            Objects.requireNonNull(requestMemory))
+        .withCancellation(ended::isDone);
+  }
+
+  /** Keeps a large result counted until the transport has taken over a unary call's reply. */
+  public final <R extends Message> R retain(R result) {
+    if (!method.type().isLongLived() && result.getSerializedSize() > LARGE_REPLY_BYTES) {
+      var memory = ticket().openMemory();
+      memory.resize(result.getSerializedSize());
+      AsyncCalls.whenDone(ended, (_, _) -> memory.close());
+    }
+    return result;
   }
 
   /**
@@ -203,13 +284,19 @@ public abstract class RpcCall {
     return ended;
   }
 
+  /** Returns the sender of the call, with its verified identity once the call has been admitted. */
   public final Caller caller() {
-    return caller;
+    return ticket == null ? sender : ticket.caller();
   }
 
   /** Returns the executor that runs the call's tasks one at a time. They must not block. */
   public final Executor executor() {
     return executor;
+  }
+
+  /** Returns an executor that passes tasks to {@link #executor} after a delay. */
+  public final Executor after(int delayMs) {
+    return CompletableFuture.delayedExecutor(delayMs, TimeUnit.MILLISECONDS, executor);
   }
 
   /** Makes the transport poll the call's {@link RpcStream} once it can send a response. */

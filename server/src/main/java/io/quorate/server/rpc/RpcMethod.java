@@ -2,52 +2,36 @@ package io.quorate.server.rpc;
 
 import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
-import io.quorate.server.api.Caller;
-import io.quorate.server.api.ClientKey;
+import io.quorate.server.admission.CallType;
+import io.quorate.server.admission.CallType.Kind;
 import io.quorate.server.api.Priority;
+import io.quorate.server.security.Rule;
 import java.util.function.Consumer;
 
 /**
- * A method of an {@link RpcService}.
+ * A method that is served with an {@link RpcCall}.
  *
  * @param prototype any instance of the request type
- * @param mutating whether the method may modify state
- * @param urgent whether the method obtains or renews leases
+ * @param bidirectional whether a call can have more than one request
+ * @param mutating whether the HTTP port must protect the method as one that modifies state
  * @param maxRequestBytes a limit that applies in addition to {@code limits.message_bytes}
- * @param open authorizes a call, and then starts or fails it. No request is read before that
+ * @param open starts or fails a call. No request is read before that
  */
 public record RpcMethod(
-    Kind kind,
+    CallType type,
     Message prototype,
+    boolean bidirectional,
     boolean mutating,
-    boolean urgent,
     int maxRequestBytes,
     Consumer<RpcCall> open) {
-  /** The shape of a call. {@code WAITING} is a unary call that may take indefinitely. */
-  public enum Kind {
-    UNARY,
-    WAITING,
-    SERVER_STREAMING,
-    BIDIRECTIONAL
-  }
-
   /** Returns a method whose calls all fail. */
   public static RpcMethod refusing(RpcException reason) {
+    var type = new CallType("", Rule.PUBLIC, Kind.UNARY, Priority.NORMAL);
     return new RpcMethod(
-        Kind.UNARY, Empty.getDefaultInstance(), false, false, 0, call -> call.fail(reason));
-  }
-
-  /** Returns the share of the node's memory and open calls that a call uses. */
-  public ClientKey shareOf(Caller caller) {
-    return caller.client().with(urgent ? Priority.URGENT : Priority.NORMAL);
+        type, Empty.getDefaultInstance(), false, false, 0, call -> call.fail(reason));
   }
 
   public boolean isStreaming() {
-    return kind == Kind.SERVER_STREAMING || kind == Kind.BIDIRECTIONAL;
-  }
-
-  /** Returns whether calls wait for others' writes, and must therefore not use up their limits. */
-  public boolean isPassive() {
-    return kind == Kind.WAITING || (isStreaming() && !mutating);
+    return type.kind() == Kind.STREAM || type.kind() == Kind.WATCH;
   }
 }

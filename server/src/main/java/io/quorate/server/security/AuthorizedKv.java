@@ -36,11 +36,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Authorizes every read, write and watch before passing it on with the caller's verified identity.
  * A denied request does not affect the others in its batch. Thread-safe; never blocks.
- *
- * @param countsRequests whether each request counts toward the caller's rate limit. This is false
- *     for HTTP, where one request can need several operations, and for forwarded writes
  */
-public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsRequests)
+public record AuthorizedKv(Authorizer authorizer, KvApi api)
     implements WriteApi, ReadApi, WatchApi {
 
   /** How to check one type of request, and how to name it in the audit log. */
@@ -224,7 +221,7 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
   private CompletableFuture<WatchStream> openWatch(WatchRequest request, Access access) {
     Authorizer.Registration slot;
     try {
-      slot = authorizer.openWatch(access.policy, access.context.caller(), access.identity);
+      slot = authorizer.openWatch(access.context.caller());
     } catch (RequestException e) {
       authorizer.countIfLimited(access.context.caller(), e);
       return CompletableFuture.failedFuture(e);
@@ -324,14 +321,10 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
     List<@Nullable RequestException> errors = new ArrayList<>(requests.size());
     for (Q request : requests) {
       try {
-        if (countsRequests) {
-          authorizer.countRequest(access.policy, access.context.caller(), access.identity);
-        }
         check(kind, request, access);
         allowed.add(request);
         errors.add(null);
       } catch (RequestException e) {
-        authorizer.countIfLimited(access.context.caller(), e);
         errors.add(authorizer.denied(access.context.caller(), kind.action.apply(request), e));
       }
     }

@@ -1,6 +1,7 @@
 package io.quorate.server.security;
 
 import io.quorate.proto.v1.AuthPolicy;
+import io.quorate.proto.v1.AuthUser;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.WhoAmIReply;
 import io.quorate.server.api.AuthPolicySource;
@@ -26,10 +27,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The single authorization point of a node. The gRPC and HTTP servers check each call against its
- * {@link Rule} here, and {@link AuthorizedKv} checks each operation on data. Every check uses the
- * latest policy that the node has applied, and every denial is counted and audited. Thread-safe;
- * only {@link #confirm} blocks.
+ * The single authorization point of a node. {@code Admission} checks each call against its {@link
+ * Rule} here, and {@link AuthorizedKv} checks each operation on data. Every check uses the latest
+ * policy that the node has applied, and every denial is counted and audited. Thread-safe; only
+ * {@link #confirm} blocks.
  */
 public final class Authorizer {
   /** An instance that allows everything, for servers within one process and for tests. */
@@ -196,44 +197,36 @@ public final class Authorizer {
   }
 
   /**
-   * Counts a request toward the caller's rate limit.
+   * Counts a request toward the rate limit of an authorized caller.
    *
    * @throws RequestException with the code OVERLOADED and the time to wait
    */
   public void countRequest(Caller caller) {
-    CompiledPolicy policy = policy();
-    countRequest(policy, caller, authenticate(policy, caller));
-  }
-
-  void countRequest(@Nullable CompiledPolicy policy, Caller caller, Identity identity) {
-    if (isLimited(policy, caller)) {
-      limiter.countRequest(identity.user());
+    AuthUser user = limitedUser(caller);
+    if (user != null) {
+      limiter.countRequest(user);
     }
   }
 
-  /**
-   * Counts a call or stream toward the caller's concurrency limit until the result is closed.
-   *
-   * @throws RequestException with the code OVERLOADED and the time to wait
-   */
+  /** Like {@link #countRequest}, for the limit on concurrent calls, until the result is closed. */
   public Registration openCall(Caller caller) {
-    CompiledPolicy policy = policy();
-    return isLimited(policy, caller)
-        ? limiter.openCall(authenticate(policy, caller).user())
-        : Registration.NONE;
+    AuthUser user = limitedUser(caller);
+    return user == null ? Registration.NONE : limiter.openCall(user);
   }
 
   /** Works like {@link #openCall} for a watch. */
-  Registration openWatch(@Nullable CompiledPolicy policy, Caller caller, Identity identity) {
-    return isLimited(policy, caller) ? limiter.openWatch(identity.user()) : Registration.NONE;
+  Registration openWatch(Caller caller) {
+    AuthUser user = limitedUser(caller);
+    return user == null ? Registration.NONE : limiter.openWatch(user);
   }
 
   /** Limits apply to users, and only on the node that the client called. */
-  private static boolean isLimited(@Nullable CompiledPolicy policy, Caller caller) {
-    return policy != null
-        && policy.enforced
-        && !caller.isNode()
-        && !caller.principal().user().isEmpty();
+  private @Nullable AuthUser limitedUser(Caller caller) {
+    CompiledPolicy policy = policy();
+    String name = caller.principal().user();
+    return policy != null && policy.enforced && !caller.isNode() && !name.isEmpty()
+        ? policy.user(name)
+        : null;
   }
 
   /**
@@ -334,6 +327,11 @@ public final class Authorizer {
         "unauthenticated", unauthenticated::sum,
         "permission_denied", permissionDenied::sum,
         "user_limit", limiter.rejections::sum);
+  }
+
+  /** Returns an object that is replaced when the policy changes, or null while that is unknown. */
+  public @Nullable Object policyVersion() {
+    return policy();
   }
 
   /** Returns the current policy, or null if this node does not know it yet. */

@@ -45,8 +45,8 @@ public final class ClientLimiter {
   }
 
   /** Creates a limiter for open calls, which only the heap limits. */
-  public static ClientLimiter ofCalls(String calls, int bytesEach) {
-    var limits = new ClientLimits(Integer.MAX_VALUE, Integer.MAX_VALUE).withinHeap(bytesEach);
+  public static ClientLimiter ofCalls(String calls, long affordable) {
+    var limits = new ClientLimits(Integer.MAX_VALUE, Integer.MAX_VALUE).atMost(affordable);
     return new ClientLimiter(calls, limits, "memory.budget", "memory.budget");
   }
 
@@ -61,7 +61,7 @@ public final class ClientLimiter {
    *
    * @throws LimitExceededException if the client or the node has reached its limit
    */
-  public Authorizer.Registration acquire(ClientKey client) {
+  public Slot acquire(ClientKey client) {
     Slot slot = newSlot();
     slot.acquire(client);
     return slot;
@@ -120,6 +120,15 @@ public final class ClientLimiter {
     public synchronized void acquire(ClientKey client) {
       if (owner == null && !closed) {
         add(client);
+        owner = client;
+      }
+    }
+
+    /** Counts the resource toward another client, or throws if that client has no room for it. */
+    public synchronized void transferTo(ClientKey client) {
+      if (owner != null) {
+        add(client);
+        remove(owner);
         owner = client;
       }
     }

@@ -64,6 +64,11 @@ final class CompiledPolicy {
     return new Permissions(held);
   }
 
+  /** Returns a stored user, or the default instance if there is none. */
+  AuthUser user(String name) {
+    return users.getOrDefault(name, Identity.UNIDENTIFIED).user();
+  }
+
   boolean hasUser(String name) {
     return users.containsKey(name);
   }

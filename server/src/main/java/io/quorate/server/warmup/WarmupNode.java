@@ -12,6 +12,7 @@ import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.Reply;
 import io.quorate.proto.v1.ServerFrame;
 import io.quorate.proto.v1.Topology;
+import io.quorate.server.admission.Admission;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestException;
@@ -19,7 +20,6 @@ import io.quorate.server.api.TopologySource;
 import io.quorate.server.cluster.failover.FastFailover;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.concurrent.Ticker;
-import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.grpc.GrpcServer;
 import io.quorate.server.grpc.KvService;
 import io.quorate.server.peer.PeerConnectionListener;
@@ -38,7 +38,6 @@ import io.quorate.server.request.write.WriteService;
 import io.quorate.server.request.write.WriteValidator;
 import io.quorate.server.rpc.Dialer;
 import io.quorate.server.rpc.GrpcErrorMapper;
-import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.PeerVerifier;
 import java.time.Duration;
 import java.util.Collections;
@@ -62,6 +61,7 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
   /** The write path is the only one that clients wait for after a failover. */
   private static final ReadApi NO_READS = (_, _) -> unsupported();
 
+  private final Admission admission = Admission.unrestricted();
   private final CloseableStack resources = new CloseableStack();
   private final Set<String> connectedPeers = ConcurrentHashMap.newKeySet();
   private final AtomicInteger acknowledged = new AtomicInteger();
@@ -108,11 +108,10 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
             "127.0.0.1",
             Integer.parseInt(address.substring(address.lastIndexOf(':') + 1)),
             Dialer.MAX_FRAME_BYTES,
-            NetworkSettings.DEFAULT_CONNECTIONS,
             errors,
             () -> "this port is only used to warm up the node",
             verifier.security(),
-            Authorizer.DISABLED,
+            admission,
             List.of());
     server.addForPeers(
         new NodeGrpc.NodeImplBase() {
@@ -129,8 +128,7 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
             NO_READS,
             (_, _) -> CompletableFuture.failedFuture(new UnsupportedOperationException()));
     KvApi tracked = new LoadTracker("warm-up", Duration.ofDays(1), System::nanoTime).decorate(api);
-    var kv =
-        new KvService(tracked.writes(), NO_READS, new NoTopology(), errors, Authorizer.DISABLED);
+    var kv = new KvService(tracked.writes(), NO_READS, new NoTopology(), errors);
     server.addForPeers(resources.add(kv), verifier);
     resources.add(() -> server.stop(Duration.ZERO));
     server.start();
@@ -157,7 +155,8 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
         new WriteReplyBuilder(member.groupId(), member.self(), _ -> 0),
         Optional::empty,
         _ -> false,
-        Authorizer.DISABLED);
+        admission.authorizer(),
+        admission.process().requests());
   }
 
   private static <T> CompletableFuture<T> unsupported() {

@@ -52,8 +52,9 @@ class MemoryMonitorTest {
     public static void main(String[] arguments) {
       var buffer = ByteBuffer.allocateDirect(29 << 20);
       try {
-        MemoryMonitor.ofThisProcess().enable(UNLIMITED, UNLIMITED);
-        System.out.println(MemoryMonitor.ofThisProcess().isUnderPressure());
+        var monitor = new MemoryMonitor();
+        monitor.enable(UNLIMITED, UNLIMITED);
+        System.out.println(monitor.isUnderPressure());
       } finally {
         Reference.reachabilityFence(buffer);
       }

@@ -43,6 +43,8 @@ import io.quorate.server.admin.AdminCallTable;
 import io.quorate.server.admin.AdminForwarder;
 import io.quorate.server.admin.AdminServices;
 import io.quorate.server.admin.FakeMember;
+import io.quorate.server.admission.Admission;
+import io.quorate.server.admission.ProcessResources;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
@@ -336,11 +338,13 @@ class AdminCallTest {
             "127.0.0.1",
             0,
             1 << 20,
-            NetworkSettings.DEFAULT_CONNECTIONS,
             new GrpcErrorMapper(name),
             () -> "starting",
             TransportSecurity.DISABLED,
-            node.authorizer(),
+            new Admission(
+                node.authorizer(),
+                ProcessResources.unshared(),
+                NetworkSettings.DEFAULT_CONNECTIONS),
             List.of());
     server.addAdmin(List.of(GREET), node);
     return start(name, server);

@@ -17,9 +17,12 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.quorate.server.admission.Admission;
+import io.quorate.server.admission.FileDescriptorBudget;
+import io.quorate.server.admission.ProcessResources;
 import io.quorate.server.config.ClientLimits;
+import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.TransportSecurity;
-import io.quorate.server.storage.disk.FileDescriptorBudget;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -168,9 +171,23 @@ class ConnectionLimiterTest {
   @Test
   void theHeapAndTheFileDescriptorsLowerTheLimit() {
     var configured = new ClientLimits(1_000_000, 1_000_000);
-    assertEquals(new ClientLimits(49, 50), ConnectionLimiter.affordable(configured, 100));
-    long bytes = ConnectionLimiter.affordable(configured, Long.MAX_VALUE).total() * (12L << 10);
+    assertEquals(new ClientLimits(49, 50), affordable(configured, 100));
+    long bytes = affordable(configured, Long.MAX_VALUE).total() * (12L << 10);
     assertTrue(bytes <= Runtime.getRuntime().maxMemory() / 8);
+  }
+
+  private static ClientLimits affordable(ClientLimits configured, long fileDescriptors) {
+    var usual = ProcessResources.unshared();
+    var process =
+        new ProcessResources(
+            usual.heapBytes(),
+            usual.monitor(),
+            usual.requests(),
+            usual.grpcBuffers(),
+            usual.httpBuffers(),
+            usual.unsentEvents(),
+            new FileDescriptorBudget(() -> fileDescriptors, () -> 0, System::nanoTime));
+    return new Admission(Authorizer.DISABLED, process, configured).grpcConnections();
   }
 
   private Socket connect() throws IOException {

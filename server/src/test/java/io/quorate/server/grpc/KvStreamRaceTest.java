@@ -6,9 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.proto.v1.ClientFrame;
 import io.quorate.proto.v1.ServerFrame;
+import io.quorate.server.admission.Admission;
+import io.quorate.server.admission.CallType;
 import io.quorate.server.api.Caller;
 import io.quorate.server.rpc.GrpcErrorMapper;
-import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.Rule;
 import io.quorate.testing.TestScale;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -57,12 +59,15 @@ class KvStreamRaceTest {
         new KvStream(
             transport,
             loop,
-            Caller.SELF,
+            Admission.unrestricted()
+                .admit(
+                    new CallType("stream", Rule.AUTHENTICATED, CallType.Kind.STREAM, null),
+                    Caller.SELF,
+                    _ -> {}),
             new FakeWrites(),
             new FakeReads(),
             topology,
             new GrpcErrorMapper("n1"),
-            Authorizer.DISABLED,
             closed -> {});
     stream.open();
     loop.execute(transport.ready);

@@ -253,7 +253,7 @@ class KvStreamTest {
       // Take five sixths of the memory, which includes the whole allowance for small requests.
       long total = Runtime.getRuntime().maxMemory() / 4 * 5 / 6;
       for (long bytes = 0; bytes < total; bytes += 16 << 10) {
-        held.add(RequestMemoryLimiter.ofThisProcess().open(name));
+        held.add(server.process.requests().open(name));
         held.getLast().resize(16 << 10);
       }
       assertAdmitsOnlyTheRenewal(client);

@@ -1,9 +1,7 @@
 package io.quorate.server.grpc;
 
-import io.quorate.server.config.ClientLimits;
-import io.quorate.server.config.NetworkSettings;
+import io.quorate.server.admission.Admission;
 import io.quorate.server.rpc.GrpcErrorMapper;
-import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.TransportSecurity;
 import java.util.List;
 
@@ -13,20 +11,19 @@ public final class PlaintextServers {
 
   /** Creates a server on the loopback interface, without starting it. Port 0 picks a free port. */
   public static GrpcServer create(int port, int messageBytes, GrpcErrorMapper errors) {
-    return create(port, messageBytes, NetworkSettings.DEFAULT_CONNECTIONS, errors);
+    return create(port, messageBytes, Admission.unrestricted(), errors);
   }
 
   static GrpcServer create(
-      int port, int messageBytes, ClientLimits connections, GrpcErrorMapper errors) {
+      int port, int messageBytes, Admission admission, GrpcErrorMapper errors) {
     return new GrpcServer(
         "127.0.0.1",
         port,
         messageBytes,
-        connections,
         errors,
         () -> "this node is starting",
         TransportSecurity.DISABLED,
-        Authorizer.DISABLED,
+        admission,
         List.of());
   }
 }

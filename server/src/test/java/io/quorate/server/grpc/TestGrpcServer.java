@@ -18,6 +18,8 @@ import io.quorate.proto.v1.Request;
 import io.quorate.proto.v1.ServerFrame;
 import io.quorate.proto.v1.Topology;
 import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.admission.Admission;
+import io.quorate.server.admission.ProcessResources;
 import io.quorate.server.config.ClientLimits;
 import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.rpc.GrpcErrorMapper;
@@ -40,6 +42,7 @@ final class TestGrpcServer implements AutoCloseable {
   final FakeReads reads = new FakeReads();
   final FakeTopology topology = new FakeTopology();
   final GrpcErrorMapper errors = new GrpcErrorMapper("n1");
+  final ProcessResources process = ProcessResources.unshared();
   final KvService kv;
   final GrpcServer grpcServer;
   final ManagedChannel channel;
@@ -49,8 +52,10 @@ final class TestGrpcServer implements AutoCloseable {
   }
 
   TestGrpcServer(ClientLimits connections) {
-    grpcServer = PlaintextServers.create(0, MESSAGE_BYTES, connections, errors);
-    kv = new KvService(writes, reads, topology, errors, Authorizer.DISABLED);
+    grpcServer =
+        PlaintextServers.create(
+            0, MESSAGE_BYTES, new Admission(Authorizer.DISABLED, process, connections), errors);
+    kv = new KvService(writes, reads, topology, errors);
     grpcServer.add(kv);
     grpcServer.start();
     channel =

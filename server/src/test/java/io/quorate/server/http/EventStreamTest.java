@@ -15,7 +15,6 @@ import io.quorate.proto.v1.WatchEvent;
 import io.quorate.proto.v1.WatchResponse;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.WatchApi.WatchStream;
 import io.quorate.testing.EventReader;
 import java.io.IOException;
@@ -158,7 +157,7 @@ class EventStreamTest {
         WatchResponse.newBuilder()
             .addAllEvents(Collections.nCopies(100, LARGE_PUT.getEvents(0)))
             .build();
-    var memory = RequestMemoryLimiter.ofThisProcess();
+    var memory = FakeNode.PROCESS.requests();
     long charged = memory.reserved() + page.getSerializedSize() / 2;
     try (var _ = openStream()) {
       streams.getLast().isBehind = true;

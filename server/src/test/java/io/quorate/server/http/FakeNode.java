@@ -8,10 +8,13 @@ import io.quorate.proto.v1.ReplicationConfigured;
 import io.quorate.proto.v1.ReplicationSettings;
 import io.quorate.proto.v1.SetReplicationModeRequest;
 import io.quorate.server.admin.FakeMember;
+import io.quorate.server.admission.Admission;
+import io.quorate.server.admission.ProcessResources;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.config.ClientLimits;
+import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.health.NodeHealth;
 import io.quorate.server.replication.promotion.Promotion;
 import io.quorate.server.rpc.GrpcErrorMapper;
@@ -27,8 +30,8 @@ import java.util.concurrent.CompletableFuture;
 class FakeNode extends FakeMember implements NodeHealth {
   static final int MAX_CONNECTIONS = 500;
   static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(2);
-  static final AccessControl LOCAL_ACCESS =
-      new AccessControl(Authorizer.DISABLED, true, false, List.of("n1.test"));
+  static final ProcessResources PROCESS = ProcessResources.unshared();
+  static final HttpGuard LOCAL_ACCESS = new HttpGuard(true, false, List.of("n1.test"));
 
   volatile ClusterStatus cluster = ClusterStatus.getDefaultInstance();
   volatile Optional<String> notLive = Optional.empty();
@@ -38,15 +41,16 @@ class FakeNode extends FakeMember implements NodeHealth {
   volatile Optional<String> notReady = Optional.empty();
   volatile Optional<String> notWritable = Optional.empty();
 
-  static HttpConfig config(int port, AccessControl access) {
+  static HttpConfig config(int port, HttpGuard access) {
     return config(port, access, CLIENT_TIMEOUT);
   }
 
-  static HttpConfig config(int port, AccessControl access, Duration clientTimeout) {
+  static HttpConfig config(int port, HttpGuard access, Duration clientTimeout) {
     return new HttpConfig(
         "127.0.0.1",
         port,
         TransportSecurity.DISABLED,
+        new Admission(Authorizer.DISABLED, PROCESS, NetworkSettings.DEFAULT_CONNECTIONS),
         access,
         clientTimeout,
         1 << 20,
@@ -58,7 +62,7 @@ class FakeNode extends FakeMember implements NodeHealth {
   }
 
   /** Starts an HTTP server for a healthy node. */
-  static HttpServer startServer(AccessControl access, NodeStatus status) {
+  static HttpServer startServer(HttpGuard access, NodeStatus status) {
     return startServer(config(0, access), status);
   }
 

@@ -21,7 +21,6 @@ import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.http.route.KvRequestExecutor;
-import io.quorate.server.security.Authorizer;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -46,13 +45,13 @@ class KeyRoutesTest {
   private final FakeKeys keys = new FakeKeys();
   private HttpServer server = start(FakeNode.LOCAL_ACCESS);
 
-  private HttpServer start(AccessControl access) {
+  private HttpServer start(HttpGuard access) {
     HttpServer started = FakeNode.startServer(access, NodeStatus.getDefaultInstance());
     started.serve(new KvApi(keys, keys, (_, _) -> new CompletableFuture<>()));
     return started;
   }
 
-  private void restart(AccessControl access) {
+  private void restart(HttpGuard access) {
     server.close();
     server = start(access);
   }
@@ -235,9 +234,9 @@ class KeyRoutesTest {
 
   @Test
   void rejectsRemoteChangesWithoutCredentialsUnlessInsecure() throws Exception {
-    restart(new AccessControl(Authorizer.DISABLED, false, false, List.of("n1.test")));
+    restart(new HttpGuard(false, false, List.of("n1.test")));
     assertTrue(error(request("/kv/del/k").DELETE(), 403).contains("insecure: true"));
-    restart(new AccessControl(Authorizer.DISABLED, false, true, List.of("n1.test")));
+    restart(new HttpGuard(false, true, List.of("n1.test")));
     send(request("/kv/del/k").DELETE(), 200);
   }
 
@@ -277,7 +276,7 @@ class KeyRoutesTest {
 
   @Test
   void pagesFromAnAllowedHostMayModifyState() throws Exception {
-    restart(new AccessControl(Authorizer.DISABLED, false, true, List.of("n1.test", "db.example")));
+    restart(new HttpGuard(false, true, List.of("n1.test", "db.example")));
     String page = "%s\r\nOrigin: https://%<s\r\nSec-Fetch-Site: same-origin";
     assertEquals("200", statusOf("DELETE /kv/del/k", page.formatted("db.example")));
     assertEquals("403", statusOf("DELETE /kv/del/k", page.formatted("other.example")));

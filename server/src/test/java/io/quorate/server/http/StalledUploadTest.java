@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.api.KvApi;
-import io.quorate.server.api.RequestMemoryLimiter;
 import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
@@ -43,12 +42,12 @@ class StalledUploadTest {
 
   @Test
   void aBodyThatHasNotArrivedHoldsNoRequestMemory() throws IOException {
-    long before = RequestMemoryLimiter.ofThisProcess().reserved();
+    long before = FakeNode.PROCESS.requests().reserved();
     for (int i = 0; i < 50; i++) {
       Socket upload = client.connect(putHeaders("k", BODY_BYTES) + "Expect: 100-continue\r\n\r\n");
       assertEquals(100, status(upload));
     }
-    long held = RequestMemoryLimiter.ofThisProcess().reserved() - before;
+    long held = FakeNode.PROCESS.requests().reserved() - before;
     assertTrue(held < BODY_BYTES, "stalled uploads hold " + held + " bytes");
     assertEquals(200, status(client.connect(put("k", "v"))));
   }

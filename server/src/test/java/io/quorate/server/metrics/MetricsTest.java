@@ -25,6 +25,7 @@ import io.quorate.proto.v1.ScanRequest;
 import io.quorate.proto.v1.UnreplicatedWrites;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.admission.ProcessResources;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
@@ -56,7 +57,7 @@ import org.junit.jupiter.api.Test;
 class MetricsTest {
   private static final String TAGS = "{cluster=\"shop\",node=\"n1\"}";
   private static final RequestContext CONTEXT = RequestContext.internal(Duration.ofMinutes(1));
-  private final Metrics metrics = new Metrics("shop", "n1", "id-1");
+  private final Metrics metrics = new Metrics("shop", "n1", "id-1", ProcessResources.unshared());
 
   @AfterEach
   void close() {

@@ -15,6 +15,7 @@ import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ResponseHeader;
 import io.quorate.server.TestOperations;
+import io.quorate.server.admission.FileDescriptorBudget;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
@@ -75,7 +76,12 @@ class MirrorStateTest {
     var data = resources.add(DataDirectory.open(config.dataDir(), "quorate", "m1"));
     state =
         resources.add(
-            new MirrorState(config, data, resources.add(DiskSpaceMonitor.start(config)), false));
+            new MirrorState(
+                config,
+                data,
+                resources.add(DiskSpaceMonitor.start(config)),
+                FileDescriptorBudget.create(),
+                false));
     state.open();
     source = resources.add(Engine.open(directory.resolve("source"), StoreOptions.SMALL));
     var limits = new CursorLimits(1, Duration.ofMinutes(1));

@@ -16,6 +16,7 @@ import io.quorate.proto.internal.v1.Progress;
 import io.quorate.proto.internal.v1.ReadIndexReply;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.WriteReply;
+import io.quorate.server.admission.ProcessResources;
 import io.quorate.server.api.WriteApi;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -80,7 +81,7 @@ public final class TestPeerServer implements AutoCloseable {
           return replies;
         };
     PeerRequestDispatcher dispatcher = new PeerRequestDispatcher(group, () -> healthy);
-    dispatcher.onForwardedWrites(write);
+    dispatcher.onForwardedWrites(write, ProcessResources.unshared().requests());
     dispatcher.onRequest(
         KindCase.READ_INDEX_REQUEST,
         (_, _) -> {

@@ -3,6 +3,7 @@ package io.quorate.server.ratis;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.server.admission.ProcessResources;
 import io.quorate.server.metrics.Metrics;
 import org.apache.ratis.metrics.MetricRegistryInfo;
 import org.junit.jupiter.api.Test;
@@ -25,7 +26,7 @@ class MicrometerMetricRegistriesTest {
     String meter = "quorate.ratis.server.num_failed_client_write_on_server";
     var server = info("server");
     var elections = info("leader_election");
-    try (var _ = new Metrics("test", "n1", "id-1")) {
+    try (var _ = new Metrics("test", "n1", "id-1", ProcessResources.unshared())) {
       registries.create(elections);
       registries.create(server).counter("numFailedClientWriteOnServer").inc();
       assertTrue(isExported(meter));

@@ -237,9 +237,7 @@ class AuthorizerTest {
   private AuthorizedKv protect(Function<ReadRequest, CompletableFuture<ReadReply>> replies) {
     ReadApi reads = (request, _) -> replies.apply(request);
     return new AuthorizedKv(
-        authorizer,
-        new KvApi((_, _, _) -> List.of(), reads, (_, _) -> new CompletableFuture<>()),
-        true);
+        authorizer, new KvApi((_, _, _) -> List.of(), reads, (_, _) -> new CompletableFuture<>()));
   }
 
   private static CollectionList page(String next, String... names) {

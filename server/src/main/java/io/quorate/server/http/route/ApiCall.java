@@ -2,18 +2,21 @@ package io.quorate.server.http.route;
 
 import io.quorate.proto.v1.IdempotencyKey;
 import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.admission.Ticket;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.WriteApi;
-import io.quorate.server.security.Authorizer;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import org.eclipse.jetty.io.ssl.SslConnection;
 import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
@@ -29,13 +32,12 @@ public final class ApiCall {
   private final @Nullable IdempotencyKey idempotencyKey;
   private final RequestContext context;
   private final Map<String, String> responseHeaders;
-  private final Authorizer.Registration callSlot;
+  private final Ticket ticket;
   private volatile int status;
 
   /**
    * Creates a call.
    *
-   * @param callSlot counts the request among its user's concurrent calls
    * @param status the default status of a successful response
    * @param responseHeaders a {@link ConcurrentHashMap} that receives the headers of the response
    */
@@ -45,7 +47,7 @@ public final class ApiCall {
       CallOptions options,
       @Nullable IdempotencyKey idempotencyKey,
       RequestContext context,
-      Authorizer.Registration callSlot,
+      Ticket ticket,
       int status,
       Map<String, String> responseHeaders) {
     this.requests = requests;
@@ -53,7 +55,7 @@ public final class ApiCall {
     this.options = options;
     this.idempotencyKey = idempotencyKey;
     this.context = context;
-    this.callSlot = callSlot;
+    this.ticket = ticket;
     this.status = status;
     this.responseHeaders = responseHeaders;
   }
@@ -61,6 +63,10 @@ public final class ApiCall {
   /** Returns the caller, the memory reservation, and the deadline that {@code timeout_ms} sets. */
   public RequestContext context() {
     return context;
+  }
+
+  public Ticket ticket() {
+    return ticket;
   }
 
   public CallOptions options() {
@@ -115,19 +121,30 @@ public final class ApiCall {
   }
 
   /**
-   * Exempts a watch or a wait for a lock from the limits on connections and concurrent calls. The
-   * service that handles it has its own limits.
+   * Exempts a watch or a wait for a lock from the limits on connections. The service that handles
+   * it has its own limits.
    *
    * @throws io.quorate.server.api.LimitExceededException if the process cannot afford it
    */
   public void beginLongRequest(HttpConnectionLimit.LongRequest kind) {
     HttpConnectionLimit.of(request).exempt(request, kind);
-    callSlot.close();
   }
 
-  /** Cancels a wait if the client disconnects. The handler must return the resulting future. */
+  /**
+   * Cancels a wait if the client disconnects, or if the caller of a long-lived call loses its
+   * access. The handler must return the resulting future.
+   */
   public <T> CompletableFuture<T> cancelOnDisconnect(CompletableFuture<T> wait) {
-    return DisconnectMonitor.start(request, wait, () -> setResponseHeader("Connection", "close"));
+    var revoked = new AtomicReference<Throwable>();
+    ticket.onRevoked(
+        reason -> {
+          revoked.set(reason.withOutcome(Outcome.UNKNOWN));
+          wait.cancel(false);
+        });
+    return DisconnectMonitor.start(request, wait, () -> setResponseHeader("Connection", "close"))
+        .exceptionallyCompose(
+            failure ->
+                CompletableFuture.failedFuture(Objects.requireNonNullElse(revoked.get(), failure)));
   }
 
   /** Returns the URL of this request on the node with the given HTTP address. */

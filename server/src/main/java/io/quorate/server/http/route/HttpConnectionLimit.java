@@ -3,11 +3,11 @@ package io.quorate.server.http.route;
 import com.google.common.collect.EnumMultiset;
 import com.google.common.collect.Multiset;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.quorate.server.api.Caller;
+import io.quorate.server.admission.ProcessResources;
+import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.LimitExceededException;
 import io.quorate.server.config.ClientLimits;
 import io.quorate.server.security.ClientLimiter;
-import io.quorate.server.storage.disk.FileDescriptorBudget;
 import java.io.IOException;
 import java.nio.channels.SelectableChannel;
 import java.nio.channels.SocketChannel;
@@ -84,7 +84,7 @@ public final class HttpConnectionLimit
   /**
    * Creates a limit, which must be added to the connector as a bean.
    *
-   * @param capacity the result of {@link #capacityOfThisProcess}
+   * @param capacity the result of {@link #capacity(ProcessResources)}
    */
   public HttpConnectionLimit(ClientLimits limits, long capacity, AbstractConnector connector) {
     this.connector = connector;
@@ -99,10 +99,8 @@ public final class HttpConnectionLimit
   }
 
   /** Returns the number of connections that would exhaust the file descriptors or the heap. */
-  public static long capacityOfThisProcess() {
-    return Math.min(
-        FileDescriptorBudget.ofThisProcess().limit(),
-        Runtime.getRuntime().maxMemory() / CONNECTION_BYTES);
+  public static long capacity(ProcessResources process) {
+    return Math.min(process.files().limit(), process.heapBytes() / CONNECTION_BYTES);
   }
 
   public static HttpConnectionLimit of(Request request) {
@@ -115,10 +113,10 @@ public final class HttpConnectionLimit
    *
    * @throws LimitExceededException if the client has too many other connections
    */
-  public void admit(Request request, Caller caller) {
+  public void admit(Request request, ClientKey host) {
     ClientLimiter.Slot slot = slots.get(channelOf(request));
     if (slot != null) {
-      slot.acquire(caller.host());
+      slot.acquire(host);
     }
   }
 

@@ -1,6 +1,9 @@
 package io.quorate.server.http.route;
 
 import com.google.common.base.CaseFormat;
+import com.google.common.collect.Sets;
+import io.quorate.server.admission.CallType;
+import io.quorate.server.api.Priority;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.security.Rule;
 import java.lang.annotation.ElementType;
@@ -10,6 +13,7 @@ import java.lang.annotation.Target;
 import java.lang.reflect.RecordComponent;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -29,7 +33,6 @@ import java.util.stream.Stream;
  * @param operationId the unique name of the operation, which generated clients use as a method name
  * @param mutating whether the endpoint may modify state, and therefore rejects cross-origin
  *     requests
- * @param nonBlocking whether the handler may run on a selector thread; see {@link #asNonBlocking}
  * @param statuses the status codes of a successful response; the first is the default
  * @param requestType the record type of the request; see {@link #locationOf}. Its constructor must
  *     accept null for every component
@@ -44,7 +47,7 @@ public record Route<Q, A>(
     String summary,
     Kind kind,
     boolean mutating,
-    boolean nonBlocking,
+    Set<Trait> traits,
     List<Integer> statuses,
     Class<Q> requestType,
     Class<A> responseType,
@@ -71,6 +74,16 @@ public record Route<Q, A>(
     public List<String> commonParameters() {
       return commonParameters;
     }
+  }
+
+  /** An optional property of a route. */
+  public enum Trait {
+    /** See {@link Route#asNonBlocking}. */
+    NON_BLOCKING,
+    /** The route obtains or keeps a lease or a lock, and has {@link Priority#URGENT}. */
+    URGENT,
+    /** The route may wait for a lock. */
+    WAITING
   }
 
   /** The part of an HTTP request that holds a component of the request record. */
@@ -119,7 +132,7 @@ public record Route<Q, A>(
         summary,
         Kind.UNVERSIONED,
         !method.equals("GET"),
-        false,
+        Set.of(),
         List.of(200),
         requestType,
         responseType,
@@ -194,7 +207,7 @@ public record Route<Q, A>(
           summary,
           kind,
           mutating,
-          false,
+          Set.of(),
           statuses,
           request,
           response,
@@ -208,6 +221,10 @@ public record Route<Q, A>(
    * or the network, and its work must be proportional to the size of the request.
    */
   public Route<Q, A> asNonBlocking() {
+    return with(Trait.NON_BLOCKING);
+  }
+
+  public Route<Q, A> with(Trait... added) {
     return new Route<>(
         rule,
         method,
@@ -216,7 +233,7 @@ public record Route<Q, A>(
         summary,
         kind,
         mutating,
-        true,
+        Sets.union(traits, Set.of(added)).immutableCopy(),
         statuses,
         requestType,
         responseType,
@@ -248,11 +265,24 @@ public record Route<Q, A>(
             .formatted(summary, parameter),
         kind,
         mutating,
-        nonBlocking,
+        traits,
         statuses,
         requestType,
         responseType,
         handler);
+  }
+
+  public CallType callType() {
+    CallType.Kind callKind = CallType.Kind.UNARY;
+    if (rule == Rule.PUBLIC || (isParameterless() && !mutating)) {
+      callKind = CallType.Kind.PROBE;
+    } else if (EventSource.class.isAssignableFrom(responseType)) {
+      callKind = CallType.Kind.WATCH;
+    } else if (traits.contains(Trait.WAITING)) {
+      callKind = CallType.Kind.WAITING;
+    }
+    Priority priority = traits.contains(Trait.URGENT) ? Priority.URGENT : Priority.NORMAL;
+    return new CallType(method + " " + path, rule, callKind, priority);
   }
 
   /** Returns the path, prefixed with the method unless the method is GET. */

@@ -109,13 +109,15 @@ public final class LeaseRoutes {
     return List.of(
         Route.v1("POST", "/v1/leases", "grantLease", "grants a lease")
             .withStatuses(201)
-            .write(GrantLease.class, LeaseResponse.class, LeaseRoutes::grant),
+            .write(GrantLease.class, LeaseResponse.class, LeaseRoutes::grant)
+            .with(Route.Trait.URGENT),
         Route.v1("GET", "/v1/leases", "listLeases", "lists leases")
             .read(ListLeases.class, ListLeasesResponse.class, LeaseRoutes::list),
         Route.v1("GET", "/v1/leases/{lease_id}", "getLease", "returns a lease without renewing it")
             .read(GetLease.class, GetLeaseResponse.class, LeaseRoutes::get),
         Route.v1("POST", "/v1/leases/{lease_id}/keep-alive", "keepLeaseAlive", "renews a lease")
-            .write(LeaseId.class, LeaseResponse.class, LeaseRoutes::keepAlive),
+            .write(LeaseId.class, LeaseResponse.class, LeaseRoutes::keepAlive)
+            .with(Route.Trait.URGENT),
         Route.v1(
                 "DELETE",
                 "/v1/leases/{lease_id}",

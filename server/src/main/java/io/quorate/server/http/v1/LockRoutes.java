@@ -142,12 +142,13 @@ public record LockRoutes(Supplier<LockApi> locks) {
         Route.v1("GET", "/v1/locks", "listLocks", "lists locks with their holders and waiters")
             .read(LockFilter.class, ListLocksResponse.class, LockRoutes::list),
         Route.v1("PUT", path, "acquireLock", "acquires a lock, or waits for it")
-            .other(Rule.AUTHENTICATED, AcquireLock.class, AcquireLockResponse.class, this::acquire),
+            .other(Rule.AUTHENTICATED, AcquireLock.class, AcquireLockResponse.class, this::acquire)
+            .with(Route.Trait.URGENT, Route.Trait.WAITING),
         Route.v1("GET", path, "getLock", "returns the holder of a lock, or 404 if it has none")
             .read(GetLock.class, GetLockResponse.class, this::get),
         Route.v1("DELETE", path, "releaseLock", "releases a lock, or leaves its queue")
-            .other(
-                Rule.AUTHENTICATED, ReleaseLock.class, ReleaseLockResponse.class, this::release));
+            .other(Rule.AUTHENTICATED, ReleaseLock.class, ReleaseLockResponse.class, this::release)
+            .with(Route.Trait.URGENT));
   }
 
   private CompletableFuture<AcquireLockResponse> acquire(AcquireLock fields, ApiCall call) {

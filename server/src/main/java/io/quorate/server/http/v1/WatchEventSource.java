@@ -7,7 +7,6 @@ import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.KeyValue;
 import io.quorate.proto.v1.WatchEvent;
 import io.quorate.proto.v1.WatchResponse;
-import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.DocumentJson;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
@@ -107,8 +106,11 @@ public final class WatchEventSource implements EventSource {
       String cursor) {}
 
   WatchEventSource(
-      WatchStream stream, ClientKey client, boolean keysOnly, Consumer<WatchEventSource> onClose) {
-    this.page = RequestMemoryLimiter.ofThisProcess().open(client);
+      WatchStream stream,
+      RequestMemoryLimiter.Reservation page,
+      boolean keysOnly,
+      Consumer<WatchEventSource> onClose) {
+    this.page = page;
     this.stream = stream;
     this.keysOnly = keysOnly;
     this.onClose = onClose;

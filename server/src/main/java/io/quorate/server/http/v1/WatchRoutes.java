@@ -68,9 +68,9 @@ public final class WatchRoutes {
   }
 
   private WatchEventSource register(WatchStream stream, boolean keysOnly, ApiCall call) {
-    var source =
-        new WatchEventSource(stream, call.context().caller().client(), keysOnly, open::remove);
+    var source = new WatchEventSource(stream, call.ticket().openMemory(), keysOnly, open::remove);
     open.add(source);
+    call.ticket().onRevoked(source::fail);
     try {
       // If the node stopped serving in the meantime, endStreams has missed this stream.
       var _ = call.api();

@@ -124,7 +124,8 @@ final class GroupCoreComponents implements Proposer.Source {
     this.directory = node.directory().groupDirectory(group.groupId());
     this.resources = resources;
     String nodeId = node.directory().nodeId();
-    this.metrics = resources.add(new Metrics(config.cluster(), node.profile().name(), nodeId));
+    this.metrics =
+        resources.add(new Metrics(config.cluster(), node.profile().name(), nodeId, node.process()));
     this.state = new LocalState(newSingleThreadExecutor("quorate-apply-notifier"));
     state.observeWith(engine -> node.policies().onApplied(engine.applied(), engine.authPolicy()));
     this.witness = directory.isWitness(config.get(NodeSettings.ROLE) == IntendedRole.WITNESS);

@@ -1,6 +1,7 @@
 package io.quorate.server.node.group;
 
 import io.quorate.proto.v1.SettingsStatus;
+import io.quorate.server.admission.ProcessResources;
 import io.quorate.server.backup.BackupScheduler;
 import io.quorate.server.backup.archive.Archiver;
 import io.quorate.server.cluster.NodeProfile;
@@ -39,6 +40,7 @@ public record NodeContext(
     Supplier<SettingsStatus> settings,
     TransportSecurity security,
     Authorizer authorizer,
+    ProcessResources process,
     Tracing tracing,
     LoadTracker load,
     NodeProfile profile,

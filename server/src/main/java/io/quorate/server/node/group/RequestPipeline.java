@@ -13,6 +13,7 @@ import io.quorate.server.api.KvApi;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.WriteApi;
 import io.quorate.server.cluster.status.DiskFullPolicy;
 import io.quorate.server.config.RequestSettings;
@@ -70,6 +71,7 @@ final class RequestPipeline {
 
   RequestPipeline(GroupCoreComponents core, ReplicaLagMonitor lagMonitor) {
     this.core = core;
+    RequestMemoryLimiter memory = core.node.process().requests();
     this.diskFullPolicy =
         new DiskFullPolicy(core.replicator, core.node.disk()::space, lagMonitor::othersHaveSpace);
     core.resources.add(
@@ -84,7 +86,7 @@ final class RequestPipeline {
             leaderChanges,
             () -> UnreachablePrimaryAdvice.check(core.replicator, core.peerConnections::isBroken));
     this.writes = newWriteService(forwarder);
-    this.embedders = core.resources.add(new Embedders(core.config));
+    this.embedders = core.resources.add(new Embedders(core.config, memory));
     Consumer<CorruptStateException> onCorruption = e -> core.halt(String.valueOf(e.getMessage()));
     LeaderReadIndex readIndex =
         core.resources.add(new LeaderReadIndex(core.replicator, core.peerConnections));
@@ -102,7 +104,11 @@ final class RequestPipeline {
     this.indexes =
         core.resources.add(
             new SearchIndexes(
-                core.directory.root(), core.state, core.node.disk()::usage, onCorruption));
+                core.directory.root(),
+                core.state,
+                core.node.disk()::usage,
+                core.node.process().files(),
+                onCorruption));
     core.state.indexes(indexes::of);
     var source =
         new MemberReadSource(
@@ -127,9 +133,8 @@ final class RequestPipeline {
 
     core.dispatcher.onForwardedWrites(
         new AuthorizedKv(
-            core.node.authorizer(),
-            core.node.tracing().decorate(core.node.load().decorate(api())),
-            false));
+            core.node.authorizer(), core.node.tracing().decorate(core.node.load().decorate(api()))),
+        memory);
     core.dispatcher.onRequest(
         KindCase.READ_INDEX_REQUEST,
         (peer, frame) ->
@@ -140,7 +145,7 @@ final class RequestPipeline {
         KindCase.PAGE_REQUEST,
         (_, frame) ->
             reader
-                .readForwardedPage(frame.getPageRequest())
+                .readForwardedPage(frame.getPageRequest(), memory)
                 .thenApply(PeerFrame.newBuilder()::setPage));
     core.statusFields.add(
         status -> {
@@ -178,7 +183,8 @@ final class RequestPipeline {
             index -> core.state.query(engine -> engine.termAt(index)).orElse(0L)),
         this::writeRejection,
         this::isRecorded,
-        core.node.authorizer());
+        core.node.authorizer(),
+        core.node.process().requests());
   }
 
   /** Returns the error for requests that need the leader, which a halted node will never find. */

@@ -36,6 +36,7 @@ public final class Embedders implements AutoCloseable {
   private static final long JSON_CHARACTER_BYTES = 8;
 
   private final NodeConfig config;
+  private final RequestMemoryLimiter limiter;
 
   /** The calls in progress by URL. Counting by URL isolates a slow embedder from others. */
   @GuardedBy("this")
@@ -51,8 +52,9 @@ public final class Embedders implements AutoCloseable {
             return EmbeddingClient.newHttpClient();
           });
 
-  public Embedders(NodeConfig config) {
+  public Embedders(NodeConfig config, RequestMemoryLimiter limiter) {
     this.config = config;
+    this.limiter = limiter;
   }
 
   /**
@@ -64,7 +66,7 @@ public final class Embedders implements AutoCloseable {
       Collection collection, List<String> texts, ClientKey client, Deadline deadline) {
     String url = collection.getEmbedder().getUrl();
     count(collection, client, 1);
-    try (var memory = RequestMemoryLimiter.ofThisProcess().open(client)) {
+    try (var memory = limiter.open(client)) {
       long vectorBytes = (long) texts.size() * collection.getDimension() * Float.BYTES;
       memory.grow(vectorBytes);
       // Leave a fifth of the time for the write or the search, or for reporting the failure.

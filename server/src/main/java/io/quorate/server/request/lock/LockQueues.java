@@ -33,11 +33,13 @@ final class LockQueues {
 
   private final WatchApi watches;
   private final Executor threads;
+  private final RequestMemoryLimiter limiter;
   private final ConcurrentMap<LockKeys, LockQueue> queues = new ConcurrentHashMap<>();
 
-  LockQueues(WatchApi watches, Executor threads) {
+  LockQueues(WatchApi watches, Executor threads, RequestMemoryLimiter limiter) {
     this.watches = watches;
     this.threads = threads;
+    this.limiter = limiter;
   }
 
   /** Adds the waiter to the lock's queue, and returns that queue. */
@@ -86,7 +88,7 @@ final class LockQueues {
     RequestException failure = RequestException.unavailable("this node is stopping");
     var owner = new ClientKey(ClientKey.Kind.LOCK, keys.holder().toStringUtf8());
     try (WatchStream stream = open(keys);
-        var memory = RequestMemoryLimiter.ofThisProcess().open(owner)) {
+        var memory = limiter.open(owner)) {
       var available = new CoalescingSignal();
       stream.onAvailable(available::signal);
       while (!Thread.currentThread().isInterrupted()) {

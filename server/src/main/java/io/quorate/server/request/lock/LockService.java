@@ -40,6 +40,7 @@ public final class LockService implements LockApi, AutoCloseable {
   private final VirtualThreadExecutor threads = new VirtualThreadExecutor("quorate-lock-");
   private final LockQueues queues;
   private final ClientLimiter waits;
+  private final RequestMemoryLimiter limiter;
 
   /**
    * Creates the service.
@@ -50,7 +51,11 @@ public final class LockService implements LockApi, AutoCloseable {
    *     latest epoch
    */
   public LockService(
-      KvApi kv, WatchApi watches, ClientLimits waits, LongUnaryOperator epochOfRevision) {
+      KvApi kv,
+      WatchApi watches,
+      ClientLimits waits,
+      RequestMemoryLimiter limiter,
+      LongUnaryOperator epochOfRevision) {
     this.waits =
         new ClientLimiter(
             "waiting lock requests",
@@ -58,8 +63,9 @@ public final class LockService implements LockApi, AutoCloseable {
             "lock.max_waits_per_client",
             "lock.max_waits_per_node and memory.budget");
     this.kv = kv;
+    this.limiter = limiter;
     this.epochOfRevision = epochOfRevision;
-    this.queues = new LockQueues(watches, threads);
+    this.queues = new LockQueues(watches, threads, limiter);
   }
 
   @Override
@@ -88,8 +94,7 @@ public final class LockService implements LockApi, AutoCloseable {
     if (request.getWaitMs() > 0) {
       return waits.acquire(caller.userOrHost());
     }
-    RequestMemoryLimiter.Reservation memory =
-        RequestMemoryLimiter.ofThisProcess().open(caller.client().with(Priority.URGENT));
+    var memory = limiter.open(caller.client().with(Priority.URGENT));
     memory.grow(REQUEST_BYTES);
     return memory::close;
   }

@@ -275,9 +275,9 @@ public final class ReadService implements ReadApi, AutoCloseable {
    * Serves {@link ReadSource#forwardPage} for another member, which has authorized the request and
    * checks the client's access again before it responds.
    */
-  public CompletableFuture<ReadReply> readForwardedPage(ScanRequest request) {
-    RequestMemoryLimiter.Reservation memory =
-        RequestMemoryLimiter.ofThisProcess().open(OTHER_MEMBERS.client());
+  public CompletableFuture<ReadReply> readForwardedPage(
+      ScanRequest request, RequestMemoryLimiter limiter) {
+    var memory = limiter.open(OTHER_MEMBERS.client());
     var call = new RequestContext(Deadline.after(Deadline.DEFAULT), OTHER_MEMBERS, memory);
     return read(ReadRequest.newBuilder().setScan(request).build(), call)
         .whenComplete((_, _) -> memory.close());

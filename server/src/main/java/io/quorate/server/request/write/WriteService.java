@@ -56,6 +56,7 @@ public final class WriteService implements WriteApi {
   private final Supplier<Optional<WriteRejection>> rejection;
   private final Predicate<RequestId> isRecorded;
   private final Authorizer authorizer;
+  private final RequestMemoryLimiter memory;
 
   /**
    * Creates the service that handles the client writes that this node receives.
@@ -77,9 +78,11 @@ public final class WriteService implements WriteApi {
       WriteReplyBuilder replies,
       Supplier<Optional<WriteRejection>> rejection,
       Predicate<RequestId> isRecorded,
-      Authorizer authorizer) {
+      Authorizer authorizer,
+      RequestMemoryLimiter memory) {
     this.isRecorded = isRecorded;
     this.authorizer = authorizer;
+    this.memory = memory;
     this.rejection = rejection;
     this.consensus = consensus;
     this.proposer = proposer;
@@ -110,9 +113,9 @@ public final class WriteService implements WriteApi {
    * Drops a large result if too many are unsent. Its size is unknown until the write is applied, so
    * a client that does not read its replies could otherwise exhaust the heap with small requests.
    */
-  private static WriteReply requireMemory(WriteReply reply, boolean isRecorded, Caller caller) {
+  private WriteReply requireMemory(WriteReply reply, boolean isRecorded, Caller caller) {
     if (WriteApi.heapBytes(reply) > WriteApi.SMALL_RESULT_BYTES
-        && RequestMemoryLimiter.ofThisProcess().isOverdrawn(caller.client())) {
+        && memory.isOverdrawn(caller.client())) {
       String reason = "was dropped, because too many replies are unread; ";
       throw isRecorded
           ? RequestException.timeout(Outcome.UNKNOWN, "the result " + reason + "retry to get it")

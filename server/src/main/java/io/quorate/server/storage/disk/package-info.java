@@ -1,8 +1,6 @@
 /**
- * Monitors a node's disk resources: free space ({@link
- * io.quorate.server.storage.disk.DiskSpaceMonitor}) and file descriptors ({@link
- * io.quorate.server.storage.disk.FileDescriptorBudget}). These classes only detect problems; their
- * listeners decide how the node reacts.
+ * Monitors a node's free disk space ({@link io.quorate.server.storage.disk.DiskSpaceMonitor}).
+ * These classes only detect problems; their listeners decide how the node reacts.
  */
 @NullMarked
 package io.quorate.server.storage.disk;

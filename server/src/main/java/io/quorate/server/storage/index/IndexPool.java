@@ -1,6 +1,6 @@
 package io.quorate.server.storage.index;
 
-import io.quorate.server.storage.disk.FileDescriptorBudget;
+import io.quorate.server.admission.FileDescriptorBudget;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -22,9 +22,9 @@ final class IndexPool<I extends CollectionIndex<?>> {
   /** The maximum number of open indexes, and how long an unused one stays open. */
   record Capacity(int indexes, Duration idleTimeout) {
     /** Allows one index per 8 MiB of heap and 32 descriptors. The maximum bounds the mappings. */
-    static Capacity ofThisProcess() {
+    static Capacity of(FileDescriptorBudget files) {
       long byHeap = Runtime.getRuntime().maxMemory() / (8 << 20);
-      long byDescriptors = FileDescriptorBudget.ofThisProcess().limit() / 32;
+      long byDescriptors = files.limit() / 32;
       return new Capacity(
           Math.clamp(Math.min(byHeap, byDescriptors), 4, 256), Duration.ofMinutes(1));
     }

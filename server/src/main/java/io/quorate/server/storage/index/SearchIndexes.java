@@ -7,6 +7,7 @@ import io.quorate.document.SearchIndex;
 import io.quorate.document.TextFields;
 import io.quorate.proto.v1.IndexProgress;
 import io.quorate.proto.v1.RecallEstimate;
+import io.quorate.server.admission.FileDescriptorBudget;
 import io.quorate.server.storage.disk.DiskUsage;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.CorruptStateException;
@@ -57,6 +58,7 @@ public final class SearchIndexes implements AutoCloseable {
       Path directory,
       LocalState state,
       Supplier<DiskUsage> disk,
+      FileDescriptorBudget files,
       Consumer<CorruptStateException> onCorruption) {
     this.vectors =
         new IndexManager<>(
@@ -66,7 +68,7 @@ public final class SearchIndexes implements AutoCloseable {
                 SearchIndex.MIN_VECTOR_DOCUMENTS,
                 true,
                 VectorIndex::new),
-            IndexPool.Capacity.ofThisProcess(),
+            IndexPool.Capacity.of(files),
             directory,
             state,
             disk,
@@ -75,7 +77,7 @@ public final class SearchIndexes implements AutoCloseable {
         new IndexManager<>(
             new IndexManager.Kind<>(
                 "text", TextFields.class, MIN_TEXT_BYTES, false, TextIndex::new),
-            IndexPool.Capacity.ofThisProcess(),
+            IndexPool.Capacity.of(files),
             directory,
             state,
             disk,

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.server.admission.ProcessResources;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
@@ -28,6 +29,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class EmbeddersTest {
+  private final RequestMemoryLimiter memory = ProcessResources.unshared().requests();
+
   @ParameterizedTest
   @CsvSource({
     "https://api.example.com/v1, true",
@@ -61,7 +64,8 @@ class EmbeddersTest {
     try (var resources = new CloseableStack()) {
       var silent = resources.add(new ServerSocket(0, 0, InetAddress.getLoopbackAddress()));
       silent.setSoTimeout(30_000);
-      var embedders = resources.add(new Embedders(NodeConfig.load(null, Map.of(), settings)));
+      var embedders =
+          resources.add(new Embedders(NodeConfig.load(null, Map.of(), settings), memory));
       var threads = resources.add(Executors.newCachedThreadPool());
       resources.add(threads::shutdownNow);
       var collection = Collection.newBuilder();
@@ -86,8 +90,8 @@ class EmbeddersTest {
     var collection = Collection.newBuilder().setDimension(4096);
     collection.getEmbedderBuilder().setUrl("invalid");
     var settings = Map.of("node.name", "n1", "node.data_dir", "data");
-    try (var embedders = new Embedders(NodeConfig.load(null, Map.of(), settings));
-        var others = RequestMemoryLimiter.ofThisProcess().open(client("others"))) {
+    try (var embedders = new Embedders(NodeConfig.load(null, Map.of(), settings), memory);
+        var others = memory.open(client("others"))) {
       Executable call =
           () ->
               embedders.embed(

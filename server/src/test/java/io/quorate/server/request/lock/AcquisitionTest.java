@@ -13,6 +13,7 @@ import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.admission.ProcessResources;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.ReadApi;
@@ -45,7 +46,11 @@ class AcquisitionTest {
     var request = AcquireLockRequest.newBuilder().setName("job").setLeaseId(LEASE).build();
 
     var reply =
-        new Acquisition(request, store, new LockQueues(watches, Runnable::run), epochOfRevision)
+        new Acquisition(
+                request,
+                store,
+                new LockQueues(watches, Runnable::run, ProcessResources.unshared().requests()),
+                epochOfRevision)
             .run();
 
     assertTrue(reply.getAcquired());

@@ -9,6 +9,7 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.KeyValue;
 import io.quorate.proto.v1.WatchEvent;
 import io.quorate.proto.v1.WatchResponse;
+import io.quorate.server.admission.ProcessResources;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.WatchApi;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 
 class LockQueuesTest {
   private static final LockKeys KEYS = LockKeys.of("job");
+  private final RequestMemoryLimiter memory = ProcessResources.unshared().requests();
 
   private final ExecutorService threads = Executors.newCachedThreadPool();
 
@@ -37,7 +39,7 @@ class LockQueuesTest {
 
   @Test
   void onlyTheWaitsInALongQueueFailWhileMemoryIsShort() throws Exception {
-    try (var held = RequestMemoryLimiter.ofThisProcess().open(client("another client"))) {
+    try (var held = memory.open(client("another client"))) {
       held.resize(Runtime.getRuntime().maxMemory());
       var failure = assertThrows(ExecutionException.class, () -> waitAtTheEndOf(2_000));
       assertEquals(
@@ -59,7 +61,8 @@ class LockQueuesTest {
     var complete = WatchResponse.newBuilder().setSnapshotComplete(true).setRevision(places);
     var stream = new ScriptedWatch(new ArrayDeque<>(List.of(snapshot.build(), complete.build())));
     var waiter = new LockQueue.Waiter(place.build(), places, _ -> new CompletableFuture<>());
-    var queues = new LockQueues((_, _) -> CompletableFuture.completedFuture(stream), threads);
+    var queues =
+        new LockQueues((_, _) -> CompletableFuture.completedFuture(stream), threads, memory);
     var _ = queues.join(KEYS, waiter);
     waiter.caughtUp.get(30, TimeUnit.SECONDS);
   }

@@ -15,6 +15,7 @@ import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ScanPage;
 import io.quorate.proto.v1.ScanRequest;
+import io.quorate.server.admission.ProcessResources;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestMemoryLimiter;
@@ -41,6 +42,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ScanTest {
   private static final int MAX_PINNED = 5;
   private static final CursorLimits LIMITS = new CursorLimits(MAX_PINNED, Duration.ofSeconds(60));
+  private final RequestMemoryLimiter memory = ProcessResources.unshared().requests();
 
   private final RequestContext context = RequestContext.internal(Duration.ofMinutes(1));
   private static final ReadOptions EVENTUAL =
@@ -140,12 +142,14 @@ class ScanTest {
     replica.put(1, 11, "k1", "v".repeat(100_000));
     ScanRequest greedy = secondPageOf("greedy");
     ScanRequest modest = secondPageOf("modest");
-    try (var held = RequestMemoryLimiter.ofThisProcess().open(client("greedy"))) {
+    try (var held = memory.open(client("greedy"))) {
       // This is more than one client's share of the limit, which is a quarter of the heap.
       held.resize(Runtime.getRuntime().maxMemory() / 4 * 5 / 6);
-      assertEquals(ErrorCode.OVERLOADED, Failures.of(service.readForwardedPage(greedy)).getCode());
       assertEquals(
-          List.of("k1"), keys(service.readForwardedPage(modest).join().getScan().getKvsList()));
+          ErrorCode.OVERLOADED, Failures.of(service.readForwardedPage(greedy, memory)).getCode());
+      assertEquals(
+          List.of("k1"),
+          keys(service.readForwardedPage(modest, memory).join().getScan().getKvsList()));
     }
   }
 

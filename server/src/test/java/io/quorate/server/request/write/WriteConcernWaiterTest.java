@@ -20,6 +20,7 @@ import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.TestResults;
+import io.quorate.server.admission.ProcessResources;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
@@ -72,7 +73,8 @@ class WriteConcernWaiterTest {
           new WriteReplyBuilder(FakeGroup.GROUP, "n1", _ -> 0),
           Optional::empty,
           _ -> false,
-          Authorizer.DISABLED);
+          Authorizer.DISABLED,
+          ProcessResources.unshared().requests());
 
   @Test
   void aWitnessDoesNotCountTowardWriteConcerns() {

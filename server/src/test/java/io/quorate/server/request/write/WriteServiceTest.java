@@ -25,6 +25,7 @@ import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.TestOperations;
+import io.quorate.server.admission.ProcessResources;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.Principal;
@@ -73,7 +74,8 @@ class WriteServiceTest {
           new WriteReplyBuilder(group.groupId(), "a", _ -> 0),
           Optional::empty,
           _ -> false,
-          Authorizer.DISABLED);
+          Authorizer.DISABLED,
+          ProcessResources.unshared().requests());
 
   @BeforeEach
   void commitImmediately() {

@@ -32,6 +32,7 @@ import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.proto.v1.SearchExplanation;
 import io.quorate.proto.v1.Value;
 import io.quorate.server.TestOperations;
+import io.quorate.server.admission.FileDescriptorBudget;
 import io.quorate.server.storage.disk.TestDisks;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.Hash128;
@@ -464,7 +465,7 @@ class IndexedVectorsTest {
   private IndexManager<DistinctVectors, VectorIndex> newManager(Engine engine) {
     return new IndexManager<>(
         new IndexManager.Kind<>("vectors", DistinctVectors.class, 1, false, VectorIndex::new),
-        IndexPool.Capacity.ofThisProcess(),
+        IndexPool.Capacity.of(FileDescriptorBudget.create()),
         directory,
         stateOf(engine),
         () -> TestDisks.EMPTY,
@@ -856,6 +857,7 @@ class IndexedVectorsTest {
                   directory,
                   stateOf(engine),
                   () -> TestDisks.EMPTY,
+                  FileDescriptorBudget.create(),
                   damage -> {
                     throw damage;
                   });

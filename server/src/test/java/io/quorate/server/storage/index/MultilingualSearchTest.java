@@ -15,6 +15,7 @@ import io.quorate.proto.v1.Hit;
 import io.quorate.proto.v1.ListCollections;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.server.TestOperations;
+import io.quorate.server.admission.FileDescriptorBudget;
 import io.quorate.server.storage.disk.TestDisks;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.StoreOptions;
@@ -49,6 +50,7 @@ class MultilingualSearchTest {
             directory,
             state,
             () -> indexerPaused ? TestDisks.FULL : TestDisks.EMPTY,
+            FileDescriptorBudget.create(),
             damage -> {
               throw damage;
             });

@@ -10,6 +10,7 @@ import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.server.TestOperations;
+import io.quorate.server.admission.FileDescriptorBudget;
 import io.quorate.server.storage.disk.TestDisks;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.StoreOptions;
@@ -43,7 +44,9 @@ class SearchCancellationTest {
       fill(engine, options.build());
       var state = new LocalState(Runnable::run);
       state.onOpened(engine);
-      try (var indexes = new SearchIndexes(directory, state, () -> TestDisks.EMPTY, _ -> {});
+      try (var indexes =
+              new SearchIndexes(
+                  directory, state, () -> TestDisks.EMPTY, FileDescriptorBudget.create(), _ -> {});
           var view = engine.view()) {
         await()
             .atMost(Duration.ofMinutes(1))

@@ -17,6 +17,7 @@ import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.proto.v1.SearchResult;
 import io.quorate.server.TestOperations;
+import io.quorate.server.admission.FileDescriptorBudget;
 import io.quorate.server.storage.disk.TestDisks;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.DurableFiles;
@@ -98,6 +99,7 @@ class SearchIndexesTest {
           steps.incrementAndGet();
           return isFull ? TestDisks.FULL : TestDisks.EMPTY;
         },
+        FileDescriptorBudget.create(),
         damage -> {
           throw damage;
         });

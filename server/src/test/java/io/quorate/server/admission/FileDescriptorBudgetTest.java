@@ -1,7 +1,7 @@
-package io.quorate.server.storage.disk;
+package io.quorate.server.admission;
 
-import static io.quorate.server.storage.disk.FileDescriptorBudget.Caller.CLIENT;
-import static io.quorate.server.storage.disk.FileDescriptorBudget.Caller.NODE;
+import static io.quorate.server.admission.FileDescriptorBudget.Caller.CLIENT;
+import static io.quorate.server.admission.FileDescriptorBudget.Caller.NODE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 

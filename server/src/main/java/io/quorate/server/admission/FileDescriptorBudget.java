@@ -1,4 +1,4 @@
-package io.quorate.server.storage.disk;
+package io.quorate.server.admission;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.sun.management.UnixOperatingSystemMXBean;
@@ -34,13 +34,6 @@ public final class FileDescriptorBudget {
   private static final long GRACE_PERIOD_NANOS = Duration.ofSeconds(1).toNanos();
 
   private static final long WARN_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
-
-  /** The instance for this process. It has no descriptor limit on systems other than Unix. */
-  private static final FileDescriptorBudget INSTANCE =
-      ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
-          ? new FileDescriptorBudget(
-              unix::getMaxFileDescriptorCount, () -> count(unix), System::nanoTime)
-          : new FileDescriptorBudget(() -> Long.MAX_VALUE, () -> 0, System::nanoTime);
 
   /**
    * The kind of peer that opened a connection. When file descriptors run low, clients are rejected
@@ -108,9 +101,14 @@ public final class FileDescriptorBudget {
     }
   }
 
-  /** Returns the instance that all listening ports of this process share. */
-  public static FileDescriptorBudget ofThisProcess() {
-    return INSTANCE;
+  /**
+   * Returns a budget for this process's descriptors. It has no limit on systems other than Unix.
+   */
+  public static FileDescriptorBudget create() {
+    return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
+        ? new FileDescriptorBudget(
+            unix::getMaxFileDescriptorCount, () -> count(unix), System::nanoTime)
+        : new FileDescriptorBudget(() -> Long.MAX_VALUE, () -> 0, System::nanoTime);
   }
 
   /** Returns the maximum number of file descriptors that the process may open. */

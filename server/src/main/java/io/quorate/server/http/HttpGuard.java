@@ -3,11 +3,8 @@ package io.quorate.server.http;
 import com.google.common.base.CharMatcher;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.Caller;
-import io.quorate.server.api.RequestException;
 import io.quorate.server.http.route.HttpException;
 import io.quorate.server.http.route.Route;
-import io.quorate.server.security.Authorizer;
-import io.quorate.server.security.CommandText;
 import io.quorate.server.security.Rule;
 import java.net.InetAddress;
 import java.util.List;
@@ -16,7 +13,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The access policy of the HTTP server. Besides passing its route's rule, a request must not be one
+ * The protections of the HTTP port. Besides passing {@code Admission}, a request must not be one
  * that another site has made a browser send. A browser presents its client certificate to this
  * server on behalf of any page, so these checks apply with and without access control.
  *
@@ -25,32 +22,23 @@ import org.jspecify.annotations.Nullable;
  *     is off
  * @param hosts the names by which clients may address this node, besides localhost and IP addresses
  */
-public record AccessControl(
-    Authorizer authorizer, boolean local, boolean insecure, List<String> hosts) {
+public record HttpGuard(boolean local, boolean insecure, List<String> hosts) {
   private static final Pattern SCHEME = Pattern.compile("^https?://");
   private static final Pattern PORT = Pattern.compile(":[0-9]*$");
   private static final CharMatcher BRACKETS = CharMatcher.anyOf("[]");
 
-  /**
-   * Checks that a request is allowed, and returns the caller with its verified identity.
-   *
-   * @throws HttpException with status 403 if a browser must not send the request
-   * @throws RequestException if the caller does not satisfy the route's rule
-   */
-  Caller check(Route<?, ?> route, Caller caller, Function<String, @Nullable String> headers) {
+  /** Throws an HttpException with status 403 if a browser must not send the request. */
+  void checkBrowser(Route<?, ?> route, Function<String, @Nullable String> headers) {
     if (route.rule() != Rule.PUBLIC && (route.mutating() || !route.isParameterless())) {
       checkHost(headers.apply("Host"));
     }
     if (route.mutating()) {
       checkOrigin(headers);
     }
-    Caller authorized = authorize(route, caller);
-    checkAnonymous(route.mutating(), authorized);
-    return authorized;
   }
 
   /**
-   * Makes the same checks for an authorized {@link GatewayCall}. Any page can post a form to the
+   * Makes all checks for an authorized {@link GatewayCall}. Any page can post a form to the
    * gateway, which accepts all content types, so the origin of reads is checked too.
    */
   void checkGateway(
@@ -69,37 +57,13 @@ public record AccessControl(
     }
   }
 
-  private void checkAnonymous(boolean mutating, Caller authorized) {
+  /** Throws an HttpException with status 403 if a change needs credentials on this port. */
+  void checkAnonymous(boolean mutating, Caller authorized) {
     if (mutating && !local && !insecure && authorized.principal().name().isEmpty()) {
       throw forbidden(
           "changes without credentials are disabled because this port is reachable from other"
               + " machines; present a client certificate or a token, or set insecure: true");
     }
-  }
-
-  Caller authorize(Route<?, ?> route, Caller caller) {
-    return authorizer.authorize(caller, route.rule(), action(route));
-  }
-
-  /** Returns the caller once {@link Authorizer#confirm} has accepted it. Blocks. */
-  Caller confirm(Route<?, ?> route, Caller caller) {
-    boolean debug = route.path().startsWith("/v1/debug/");
-    authorizer.confirm(caller, debug ? "debug bundle" : CommandText.UNKNOWN);
-    return caller;
-  }
-
-  /** Counts a request toward its caller's limits until the result is closed. */
-  Authorizer.Registration admit(Route<?, ?> route, Caller caller) {
-    if (route.rule() == Rule.PUBLIC) {
-      return Authorizer.Registration.NONE;
-    }
-    authorizer.countRequest(caller);
-    return authorizer.openCall(caller);
-  }
-
-  /** Returns the name of a route in the audit log. */
-  static String action(Route<?, ?> route) {
-    return route.method() + " " + route.path();
   }
 
   /**
