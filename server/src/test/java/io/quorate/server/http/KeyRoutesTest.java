@@ -156,7 +156,7 @@ class KeyRoutesTest {
         "[]                                       | the body must be a JSON object",
         "null                                     | the body must be a JSON object",
         "{\"key\":                                | the body must be a JSON object",
-        "``                                       | the body must be a JSON object",
+        "``                                       | \"key\" is missing",
       })
   void rejectsAnInvalidBodyWithASpecificMessage(String body, String expected) throws Exception {
     String error = post(body, 400).get("error").asText();
