@@ -3,7 +3,6 @@ package io.quorate.server.grpc;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.FieldDescriptor;
-import com.google.protobuf.Descriptors.FieldDescriptor.Type;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
@@ -107,9 +106,10 @@ final class RequestDecoder {
 
   /** Rejects an unsigned number that would be negative in Java, unless it is an opaque ID. */
   private static void checkRange(FieldDescriptor field, long value) {
-    long max = field.getType() == Type.UINT32 ? Integer.MAX_VALUE : Long.MAX_VALUE;
+    long max = field.getType() == FieldDescriptor.Type.UINT32 ? Integer.MAX_VALUE : Long.MAX_VALUE;
     if ((value < 0 || value > max)
-        && (field.getType() == Type.UINT32 || field.getType() == Type.UINT64)
+        && (field.getType() == FieldDescriptor.Type.UINT32
+            || field.getType() == FieldDescriptor.Type.UINT64)
         && field.getFile().getPackage().equals("quorate.v1")
         && !field.getFullName().equals("quorate.v1.Request.id")) {
       throw RequestException.invalid(
