@@ -3,10 +3,12 @@ package io.quorate.server.admin;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.quorate.command.UnknownFields;
+import io.quorate.proto.v1.Outcome;
 import io.quorate.server.admin.AdminServices.Member;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.CommandText;
 import io.quorate.server.security.Rule;
 import java.io.InputStream;
@@ -116,7 +118,10 @@ public record AdminCall<Q extends Message, A extends Message>(
       return this;
     }
 
-    /** Checks a reply last, on each member that has forwarded or executed the request. */
+    /**
+     * Checks a reply last, on each member that has forwarded or executed the request. A failure has
+     * the outcome {@code APPLIED}.
+     */
     public Builder<Q, A> after(Check<A> check) {
       this.after = check;
       return this;
@@ -163,10 +168,23 @@ public record AdminCall<Q extends Message, A extends Message>(
             Member member = node.asMember();
             before.run(member, request, context);
             A reply = handler.handle(member, request, context);
-            after.run(member, reply, context);
+            try {
+              after.run(member, reply, context);
+            } catch (RequestException e) {
+              throw applied(e);
+            }
             return reply;
           };
       return new AdminCall<>(method, rule, timeout, alwaysServed, checked);
+    }
+
+    /** Corrects the outcome of a late failure, so that the client does not repeat the request. */
+    private static RequestException applied(RequestException late) {
+      if (late.error().getOutcome() == Outcome.APPLIED) {
+        return late;
+      }
+      String message = "the request was applied, but " + late.error().getMessage();
+      return RequestException.of(late.error().getCode(), Outcome.APPLIED, message);
     }
 
     private <N extends AdminServices> Handler<N, Q, A> confirmed(Handler<N, Q, A> handler) {

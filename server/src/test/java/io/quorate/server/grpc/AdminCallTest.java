@@ -192,6 +192,24 @@ class AdminCallTest {
     assertEquals(Outcome.NOT_APPLIED, error.getOutcome());
   }
 
+  /** A promotion can close a member's group while the member waits for the leader's reply. */
+  @Test
+  void aFailureAfterTheHandlerReportsThatTheCallWasApplied() {
+    var call =
+        AdminCall.of(METHOD, Rule.UNCONFIRMED_ADMIN)
+            .after(
+                (_, _, _) -> {
+                  throw RequestException.unavailable("b is not serving");
+                })
+            .onLeader((_, request, _) -> request);
+    var context = RequestContext.internal(Deadline.DEFAULT);
+    Error error =
+        assertThrows(RequestException.class, () -> call.run(leader, call.emptyRequest(), context))
+            .error();
+    assertEquals(Outcome.APPLIED, error.getOutcome());
+    assertEquals("the request was applied, but b is not serving", error.getMessage());
+  }
+
   @Test
   void anUnknownFieldIsRejected() {
     var option =
