@@ -19,7 +19,7 @@ x-node: &node
   restart: unless-stopped
   stop_grace_period: 60s
   healthcheck:
-    test: ["CMD", "quorate", "health", "--cacert", "/etc/quorate/tls/ca.pem"]
+    test: ["CMD", "quorate", "node", "health", "--cacert", "/etc/quorate/tls/ca.pem"]
     interval: 10s
     timeout: 10s
     retries: 3

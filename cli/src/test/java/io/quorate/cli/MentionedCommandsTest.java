@@ -1,5 +1,6 @@
 package io.quorate.cli;
 
+import static java.util.regex.Matcher.quoteReplacement;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -21,11 +22,12 @@ class MentionedCommandsTest {
   private static final Pattern FILES =
       Pattern.compile(
           ".*\\.(md|sh|ya?ml|tpl|txt|service)|deploy/.*\\.json|(.*/)?src/main/.*\\.(java|js|proto)"
-              + "|integrations/python/src/.*\\.py|examples/.*\\.java");
+              + "|integrations/python/src/.*\\.py|examples/.*\\.java"
+              + "|(bench|deploy)/(.*/)?[\\w-]+|(.*/)?Dockerfile");
 
   /** The changelog names the commands of earlier versions. */
   private static final Pattern IGNORED =
-      Pattern.compile("CHANGELOG\\.md|(.*/)?(target|node_modules|baseline|\\.\\w+)/.*");
+      Pattern.compile("CHANGELOG\\.md|(.*/)?(target|node_modules|baseline|\\.(?!github)\\w+)/.*");
 
   /**
    * Matches "quorate" and the following words where a command can start: in a code span, a string
@@ -38,6 +40,8 @@ class MentionedCommandsTest {
               + "|(?:@code|[$:|&]|--|[Rr]un|see|exec|await|inside|-u quorate) )"
               + "quorate((?: (?!quorate\\b|will )[\\w<$%.-][^\\s`'\"}<)\\\\,;|&]*)+)");
 
+  private static final Pattern ARRAY = Pattern.compile("\"quorate\"(, \"[^\"]*\")+]");
+
   private final CommandSpec root =
       Main.commandLine(new Terminal(System.in, System.out, System.err, Map.of(), false))
           .getCommandSpec();
@@ -49,6 +53,9 @@ class MentionedCommandsTest {
     for (var file : files()) {
       // Join the parts of a Java string or a Javadoc comment that is split over several lines.
       var text = Files.readString(file).replaceAll("\"\\s*\\+ \"", "").replaceAll("\n +\\* ", " ");
+      // Join the words of an array such as ["CMD", "quorate", "status"], which containers run.
+      text =
+          ARRAY.matcher(text).replaceAll(it -> quoteReplacement(it.group().replace("\", \"", " ")));
       if (text.contains("CliCommandName.NAME")) {
         text = text.replaceAll("(?m)(`|^ {4,}|\"  )%(\\d\\$)?s ", "`quorate ");
       }
@@ -73,6 +80,7 @@ class MentionedCommandsTest {
   private static List<Path> files() throws IOException {
     try (var paths = Files.walk(ROOT)) {
       return paths
+          .filter(Files::isRegularFile)
           .filter(path -> FILES.matcher(ROOT.relativize(path).toString()).matches())
           .filter(path -> !IGNORED.matcher(ROOT.relativize(path).toString()).matches())
           .toList();
