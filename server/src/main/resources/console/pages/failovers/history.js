@@ -67,7 +67,8 @@ export function useElections(status) {
 /** Returns the element of `CATEGORIES` that describes a change. */
 export function categoryOf({ trigger, kind }) {
   if (["bootstrap", "restart"].includes(trigger)) return CATEGORIES.startup;
-  if (["promotion", "restore", "elect"].includes(trigger)) return CATEGORIES.manual;
+  // Version 1.0.0-rc.2 recorded "elect" as "isolate".
+  if (["promotion", "restore", "elect", "isolate"].includes(trigger)) return CATEGORIES.manual;
   const requested = kind === "requested" && !["data_mismatch", "disk_full"].includes(trigger);
   return requested ? CATEGORIES.planned : CATEGORIES.unplanned;
 }
