@@ -27,9 +27,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts Java values to the types that metadata and filters hold, as {@link Document} specifies.
- * Results are immutable. A value that would lose information throws {@link
- * IllegalArgumentException}.
+ * Converts Java values to the types that metadata and filters hold, as {@link
+ * io.quorate.client.Document} specifies. Results are immutable. A value that would lose information
+ * throws {@link IllegalArgumentException}.
  */
 public final class MetadataValues {
   /**
