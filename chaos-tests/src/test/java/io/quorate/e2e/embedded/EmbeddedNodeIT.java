@@ -487,10 +487,14 @@ class EmbeddedNodeIT {
 
   private static void assertStartTimesOut(EmbeddedNodeBuilder builder, String reason) {
     builder.startTimeout(Duration.ofSeconds(2));
-    var message = assertThrows(StartupException.class, () -> builder.start().close()).toString();
-    assertTrue(
-        message.matches(".*n1 was not ready within the startTimeout of 2s: .*" + reason + ".*"),
-        message);
+    var expected = ".*n1 was not ready within the startTimeout of 2s: .*" + reason + ".*";
+    // In a cold JVM, the first attempt can expire before the node has contacted its peer.
+    await()
+        .untilAsserted(
+            () -> {
+              var failure = assertThrows(StartupException.class, () -> builder.start().close());
+              assertTrue(failure.toString().matches(expected), failure::toString);
+            });
   }
 
   @Test
