@@ -34,7 +34,7 @@ class JavaExamplesIT {
   private static final Pattern NOT_RUN =
       Pattern.compile("completion\\(\\)\\.join|for \\(WatchEvent|TlsOptions");
 
-  private static final String SOURCE =
+  private static final String HEADER =
       """
       import io.quorate.client.*;
       import io.quorate.client.recipes.*;
@@ -50,7 +50,6 @@ class JavaExamplesIT {
         public Examples(QuorateClient client, Path dir) {
           this(client, client.kv(), dir);
         }
-      %s}
       """;
 
   @Test
@@ -97,7 +96,7 @@ class JavaExamplesIT {
       methods.append(
           "public void example%d() throws Exception {%n%s%s}%n".formatted(i, code, close));
     }
-    var source = Files.writeString(dir.resolve("Examples.java"), SOURCE.formatted(methods));
+    var source = Files.writeString(dir.resolve("Examples.java"), HEADER + methods + "}");
     var classPath = System.getProperty("java.class.path");
     assertEquals(
         0,
