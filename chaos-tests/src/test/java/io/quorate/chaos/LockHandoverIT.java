@@ -121,7 +121,7 @@ class LockHandoverIT {
                     .put(
                         lock,
                         Bytes.utf8("holder"),
-                        PutOptions.defaults().ifAbsent().withLease(lease.id()))
+                        PutOptions.defaults().ifAbsent().withLeaseId(lease.id()))
                     .thenApply(put -> lease));
   }
 

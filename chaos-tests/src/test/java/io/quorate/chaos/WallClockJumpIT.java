@@ -52,7 +52,7 @@ class WallClockJumpIT {
 
   private void jump(Cluster cluster, WallClockSkew clock, QuorateClient idleClient) {
     var lease = cluster.client().leases().grant(TTL);
-    var put = idleClient.kv().put("bound", "1", PutOptions.defaults().withLease(lease.id()));
+    var put = idleClient.kv().put("bound", "1", PutOptions.defaults().withLeaseId(lease.id()));
     var sessionId = put.write().operationId().sessionId();
     var state = new LeaseAndSession(lease, idleClient, sessionId, System.nanoTime());
 

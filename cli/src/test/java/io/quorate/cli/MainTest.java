@@ -125,7 +125,7 @@ class MainTest {
         "lease grant soon",
         "resolve 12",
         "kv delete a --end b --unbounded",
-        "kv delete a --end b --previous",
+        "kv delete a --end b --return-previous",
         "kv delete --all --end b",
         "up n1 --nodes 5",
         "top --client app",

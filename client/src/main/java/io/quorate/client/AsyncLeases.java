@@ -19,17 +19,17 @@ public interface AsyncLeases {
   CompletableFuture<Lease> grant(Duration ttl);
 
   /** Runs {@link Leases#grant(long, Duration)} asynchronously. */
-  CompletableFuture<Lease> grant(long id, Duration ttl);
+  CompletableFuture<Lease> grant(long leaseId, Duration ttl);
 
   /** Runs {@link Leases#keepAlive(long)} asynchronously. */
-  CompletableFuture<Lease> keepAlive(long id);
+  CompletableFuture<Lease> keepAlive(long leaseId);
 
   /** Runs {@link Leases#revoke(long)} asynchronously. */
-  CompletableFuture<Long> revoke(long id);
+  CompletableFuture<Long> revoke(long leaseId);
 
   /** Runs {@link Leases#list()} asynchronously. */
   CompletableFuture<List<LeaseInfo>> list();
 
   /** Runs {@link Leases#get(long)} asynchronously. */
-  CompletableFuture<Optional<LeaseInfo>> get(long id);
+  CompletableFuture<Optional<LeaseInfo>> get(long leaseId);
 }

@@ -15,7 +15,7 @@ import java.util.Optional;
  * <pre>{@code
  * Lease lease = client.leases().grant(Duration.ofSeconds(10));
  * try (LeaseKeepAlive keepAlive = client.leases().autoKeepAlive(lease)) {
- *   client.kv().put("workers/1", "up", PutOptions.defaults().withLease(lease.id()));
+ *   client.kv().put("workers/1", "up", PutOptions.defaults().withLeaseId(lease.id()));
  *   doWork();
  * }
  * }</pre>
@@ -42,18 +42,18 @@ public interface Leases {
   /**
    * Grants a lease with an ID that the caller chooses.
    *
-   * @param id the lease ID; 0 lets the server choose
+   * @param leaseId the lease ID; 0 lets the server choose
    * @param ttl the time to live, from 1 second to 31 days
    * @throws PreconditionFailedException if a lease with this ID already exists
    */
-  Lease grant(long id, Duration ttl);
+  Lease grant(long leaseId, Duration ttl);
 
   /**
    * Renews a lease once, to its full time to live.
    *
    * @throws NotFoundException if the lease does not exist, for example because it has expired
    */
-  Lease keepAlive(long id);
+  Lease keepAlive(long leaseId);
 
   /**
    * Revokes a lease and deletes the keys that are attached to it. One log entry deletes at most
@@ -64,7 +64,7 @@ public interface Leases {
    * @return the number of keys deleted so far
    * @throws NotFoundException if the lease does not exist, for example because it has expired
    */
-  long revoke(long id);
+  long revoke(long leaseId);
 
   /**
    * Lists all leases. A lease that is granted or expires during the call may be missing.
@@ -78,7 +78,7 @@ public interface Leases {
    *
    * @return the lease, or an empty optional if it does not exist
    */
-  Optional<LeaseInfo> get(long id);
+  Optional<LeaseInfo> get(long leaseId);
 
   /**
    * Starts renewing a lease in the background, at intervals of one third of its time to live.

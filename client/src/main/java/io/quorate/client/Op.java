@@ -69,7 +69,7 @@ public final class Op extends WrappedValue {
    * @param leaseId the ID of the lease to attach the key to, or 0 for none
    */
   public static Op put(String key, String value, long leaseId) {
-    return put(Bytes.utf8(key), Bytes.utf8(value), PutOptions.defaults().withLease(leaseId));
+    return put(Bytes.utf8(key), Bytes.utf8(value), PutOptions.defaults().withLeaseId(leaseId));
   }
 
   /**

@@ -90,7 +90,8 @@ public final class PutOptions extends WrappedValue {
   public PutOptions ifRevision(long revision) {
     if (revision == 0) { // In etcd, this is how a put requires an absent key.
       throw new IllegalArgumentException(
-          "revision must be at least 1; found 0; to create a key, use ifAbsent()");
+          "revision must be from 1 to %d; found 0; to create a key, use ifAbsent()"
+              .formatted(Long.MAX_VALUE));
     }
     return with(condition().setRevision(atLeast("revision", revision, 1)));
   }
@@ -125,7 +126,7 @@ public final class PutOptions extends WrappedValue {
    * @param leaseId the lease ID, or 0 for none
    * @throws IllegalArgumentException if these options have a time to live
    */
-  public PutOptions withLease(long leaseId) {
+  public PutOptions withLeaseId(long leaseId) {
     return new PutOptions(message().toBuilder().setLeaseId(leaseId));
   }
 

@@ -84,7 +84,7 @@ class ExtremeValuesTest {
           new Rule("(.*Revision|.*Kv.get)#.", "revision", 1, MAX),
           // IDs use all 64 bits, and a stored document holds what a server has reported.
           new Rule(
-              "(.*Leases.*|PutOptions.withLease|Op.put|OperationId.new|Document.stored)#.",
+              "(.*Leases.*|PutOptions.withLeaseId|Op.put|OperationId.new|Document.stored)#.",
               "",
               Long.MIN_VALUE,
               MAX));

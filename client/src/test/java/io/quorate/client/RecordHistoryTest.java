@@ -238,7 +238,7 @@ class RecordHistoryTest {
     var history =
         record(
             kv -> {
-              var unused = kv.put("a", "1", PutOptions.defaults().withLease(7));
+              var unused = kv.put("a", "1", PutOptions.defaults().withLeaseId(7));
             });
     assertEquals(
         """

@@ -122,8 +122,8 @@ class ValuesTest {
 
   @Test
   void optionsAndResultsCanBeComparedAndPrinted() {
-    var options = PutOptions.defaults().withLease(7);
-    assertEquals(Set.of(options), Set.of(PutOptions.defaults().withLease(7)));
+    var options = PutOptions.defaults().withLeaseId(7);
+    assertEquals(Set.of(options), Set.of(PutOptions.defaults().withLeaseId(7)));
     assertNotEquals(options, options.withReturnPrevious());
     assertEquals("PutOptions[lease_id: 7]", options.toString());
     assertEquals(
@@ -161,7 +161,7 @@ class ValuesTest {
     assertThrows(IllegalArgumentException.class, () -> put.withTtl(Duration.ZERO));
     assertThrows(IllegalArgumentException.class, () -> put.withTtl(Duration.ofDays(4000)));
     assertThrows(
-        IllegalArgumentException.class, () -> put.withTtl(Duration.ofSeconds(1)).withLease(7));
+        IllegalArgumentException.class, () -> put.withTtl(Duration.ofSeconds(1)).withLeaseId(7));
     assertEquals(
         5,
         put.ifRevision(5)

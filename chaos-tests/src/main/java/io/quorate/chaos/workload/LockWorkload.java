@@ -123,7 +123,7 @@ public final class LockWorkload implements Workload {
     private long acquire(long lease, long validUntil) {
       var acquire = lockRecorder.invoke(OperationKind.ACQUIRE, lock, null);
       try {
-        var options = PutOptions.defaults().ifAbsent().withLease(lease);
+        var options = PutOptions.defaults().ifAbsent().withLeaseId(lease);
         var fencingToken =
             client.kv().put(lock, Integer.toString(number), options).createRevision();
         acquire.ok(fencingToken, OperationCompletion.granted(fencingToken, validUntil));

@@ -118,7 +118,7 @@ class SecuredNodeIT {
       assertEquals(1, client.kv().deletePrefix("app/").deleted());
 
       long lease = client.leases().grant(TIMEOUT).id();
-      var attached = PutOptions.defaults().withLease(lease);
+      var attached = PutOptions.defaults().withLeaseId(lease);
       client.kv().put("app/leased", "1", attached);
       assertThrows(
           UnsafeOperationException.class, () -> node.client().kv().put("other", "1", attached));

@@ -329,7 +329,7 @@ class LocksIT {
     assertTrue(acquire(n1, "job", holder, 0).getAcquired());
     assertFalse(acquire(n1, "job", waiter, 1).getAcquired());
     var _ = primary.kv().delete("other/.lock");
-    primary.kv().put("plain", "v", PutOptions.defaults().withLease(former));
+    primary.kv().put("plain", "v", PutOptions.defaults().withLeaseId(former));
 
     var forwarded = WriteRequest.newBuilder();
     forwarded.getConcernBuilder().setKind(Concern.Kind.LOCAL);

@@ -139,7 +139,7 @@ class RevisionsIT {
     var seen = reader.kv().get("balance").kv().orElseThrow();
     var keepAlive = holder.leases().autoKeepAlive(holder.leases().grant(Duration.ofHours(1)));
     var fencingToken =
-        holder.kv().put("lock", "a", PUT.ifAbsent().withLease(keepAlive.lease().id())).revision();
+        holder.kv().put("lock", "a", PUT.ifAbsent().withLeaseId(keepAlive.lease().id())).revision();
 
     assertTrue(writer.admin().restore(TestBackups.point(repository, backup), _ -> {}).done());
 

@@ -201,7 +201,7 @@ class RollbackSafetyIT {
     before.kv().put("permanent", "v", hour);
     before.kv().put("temporary", "v");
     var lease = before.leases().grant(Duration.ofHours(1));
-    before.kv().put("detached", "v", PutOptions.defaults().withLease(lease.id()));
+    before.kv().put("detached", "v", PutOptions.defaults().withLeaseId(lease.id()));
     // Cluster time is rewound by the restore, so this key expires after it at the latest.
     before.kv().put("expires", "old", PutOptions.defaults().withTtl(Duration.ofSeconds(2)));
     var backup = backup(before);

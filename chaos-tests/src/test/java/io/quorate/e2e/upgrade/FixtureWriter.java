@@ -276,7 +276,8 @@ final class FixtureWriter {
   private void fill(QuorateClient client) {
     var kv = client.kv();
     kv.put("greeting", "first");
-    kv.put("app/leased", "2", PutOptions.defaults().withLease(client.leases().grant(7, TTL).id()));
+    kv.put(
+        "app/leased", "2", PutOptions.defaults().withLeaseId(client.leases().grant(7, TTL).id()));
     kv.put("app/ttl", "3", PutOptions.defaults().withTtl(TTL));
     kv.put("app/binary", new byte[] {0, -1});
     var books = client.collection("books");

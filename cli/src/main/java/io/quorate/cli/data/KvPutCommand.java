@@ -160,7 +160,7 @@ final class KvPutCommand extends ClientCommand {
   private PutOptions options() {
     var options = PutOptions.defaults();
     if (condition != null) options = condition.applyTo(options);
-    if (lease != 0) options = options.withLease(lease);
+    if (lease != 0) options = options.withLeaseId(lease);
     if (ttl != null) options = options.withTtl(ttl);
     return previous ? options.withReturnPrevious() : options;
   }

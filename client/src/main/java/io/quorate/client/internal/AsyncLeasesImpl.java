@@ -28,19 +28,19 @@ record AsyncLeasesImpl(ClientContext context, LeaseCalls leases, CallOptions cal
   }
 
   @Override
-  public CompletableFuture<Lease> grant(long id, Duration ttl) {
+  public CompletableFuture<Lease> grant(long leaseId, Duration ttl) {
     var ttlMs = Ranges.leaseTtlMs(ttl);
-    return run(scope -> leases.grant(callOptions, id, ttlMs, scope));
+    return run(scope -> leases.grant(callOptions, leaseId, ttlMs, scope));
   }
 
   @Override
-  public CompletableFuture<Lease> keepAlive(long id) {
-    return run(scope -> leases.keepAlive(callOptions, id, scope));
+  public CompletableFuture<Lease> keepAlive(long leaseId) {
+    return run(scope -> leases.keepAlive(callOptions, leaseId, scope));
   }
 
   @Override
-  public CompletableFuture<Long> revoke(long id) {
-    return run(scope -> leases.revoke(callOptions, id, scope));
+  public CompletableFuture<Long> revoke(long leaseId) {
+    return run(scope -> leases.revoke(callOptions, leaseId, scope));
   }
 
   @Override
@@ -49,7 +49,7 @@ record AsyncLeasesImpl(ClientContext context, LeaseCalls leases, CallOptions cal
   }
 
   @Override
-  public CompletableFuture<Optional<LeaseInfo>> get(long id) {
-    return run(scope -> leases.get(callOptions, id, scope));
+  public CompletableFuture<Optional<LeaseInfo>> get(long leaseId) {
+    return run(scope -> leases.get(callOptions, leaseId, scope));
   }
 }

@@ -36,20 +36,20 @@ record LeasesImpl(ClientContext context, LeaseCalls leases, CallOptions callOpti
   }
 
   @Override
-  public Lease grant(long id, Duration ttl) {
+  public Lease grant(long leaseId, Duration ttl) {
     var ttlMs = Ranges.leaseTtlMs(ttl);
-    return run(scope -> leases.grant(callOptions, id, ttlMs, scope));
+    return run(scope -> leases.grant(callOptions, leaseId, ttlMs, scope));
   }
 
   @Override
-  public Lease keepAlive(long id) {
-    return run(scope -> leases.keepAlive(callOptions, id, scope));
+  public Lease keepAlive(long leaseId) {
+    return run(scope -> leases.keepAlive(callOptions, leaseId, scope));
   }
 
   @Override
-  public long revoke(long id) {
+  public long revoke(long leaseId) {
     return context.blockUninterruptibly(
-        callOptions.timeout(), scope -> leases.revoke(callOptions, id, scope));
+        callOptions.timeout(), scope -> leases.revoke(callOptions, leaseId, scope));
   }
 
   @Override
@@ -58,8 +58,8 @@ record LeasesImpl(ClientContext context, LeaseCalls leases, CallOptions callOpti
   }
 
   @Override
-  public Optional<LeaseInfo> get(long id) {
-    return run(scope -> leases.get(callOptions, id, scope));
+  public Optional<LeaseInfo> get(long leaseId) {
+    return run(scope -> leases.get(callOptions, leaseId, scope));
   }
 
   @Override

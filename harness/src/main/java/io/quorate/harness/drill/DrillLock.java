@@ -48,7 +48,7 @@ public final class DrillLock implements AutoCloseable {
     var lease = client.leases().grant(TTL);
     var owner = "process %d since %s".formatted(ProcessHandle.current().pid(), Instant.now());
     try {
-      var _ = client.kv().put(KEY, owner, PutOptions.defaults().ifAbsent().withLease(lease.id()));
+      var _ = client.kv().put(KEY, owner, PutOptions.defaults().ifAbsent().withLeaseId(lease.id()));
       return new DrillLock(client, client.leases().autoKeepAlive(lease));
     } catch (PreconditionFailedException e) {
       var _ = client.leases().revoke(lease.id());

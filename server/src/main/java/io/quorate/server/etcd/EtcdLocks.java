@@ -89,7 +89,7 @@ final class EtcdLocks {
       Message request, ByteString name, long lease, @Nullable ByteString value, EtcdCall call) {
     checkKey(Contender.prefix(name));
     var waiter = new Waiter(call, waits);
-    return withLease(
+    return withLeaseId(
         lease,
         call,
         id -> waiter.start(request, () -> new Contender(call, waiter, name, id).acquire(value)));
@@ -104,7 +104,7 @@ final class EtcdLocks {
   private static CompletableFuture<ProclaimResponse> proclaim(
       ProclaimRequest request, EtcdCall call) {
     LeaderKey leader = checkLeader(request.hasLeader(), request.getLeader());
-    return withLease(
+    return withLeaseId(
             leader.getLease(),
             call,
             id ->
@@ -140,7 +140,7 @@ final class EtcdLocks {
     return Contender.ifCreatedAt(leader.getKey(), leader.getRev(), step).build();
   }
 
-  private static <T> CompletableFuture<T> withLease(
+  private static <T> CompletableFuture<T> withLeaseId(
       long lease, EtcdCall call, LongFunction<CompletableFuture<T>> action) {
     CompletableFuture<T> result =
         lease != 0
