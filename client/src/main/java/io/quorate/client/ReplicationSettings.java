@@ -79,7 +79,7 @@ public final class ReplicationSettings extends WrappedValue {
   private static int seconds(Duration interval) {
     if (Ranges.between("interval", interval, Duration.ZERO, Duration.ofHours(1)).getNano() != 0) {
       throw new IllegalArgumentException(
-          "interval must be between 0s and 1h, in whole seconds; found "
+          "interval must be from 0s to 1h, in whole seconds; found "
               + DurationText.format(interval));
     }
     return (int) interval.toSeconds();

@@ -109,14 +109,13 @@ class ExtremeValuesTest {
           || (name.equals("logSize") && number == 0);
     }
 
-    String message() {
+    String message(Class<?> type) {
       if (min instanceof Duration shortest) {
-        return "%s must be between %s and %s"
+        return "%s must be from %s to %s"
             .formatted(name, DurationText.format(shortest), DurationText.format((Duration) max));
       }
-      return (long) max == MAX
-          ? name + " must be at least " + min
-          : name + " must be between " + min + " and " + max;
+      long largest = Math.min((long) max, type == int.class ? Integer.MAX_VALUE : MAX);
+      return name + " must be from " + min + " to " + largest;
     }
 
     /** Returns the extremes of the type, and the values on both sides of each bound. */
@@ -202,7 +201,7 @@ class ExtremeValuesTest {
           var error = call(method, samples, arguments);
           if (rule.allows(value)
               ? error.isPresent()
-              : !error.orElse("").startsWith(rule.message())) {
+              : !error.orElse("").startsWith(rule.message(types[i]))) {
             problems.add(parameter + " with " + value + ": " + error.orElse("accepted"));
           }
         }

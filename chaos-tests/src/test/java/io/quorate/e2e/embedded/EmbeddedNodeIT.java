@@ -508,12 +508,12 @@ class EmbeddedNodeIT {
             Duration.ofSeconds(Long.MAX_VALUE))) {
       var failure =
           assertThrows(IllegalArgumentException.class, () -> builder.startTimeout(timeout));
-      assertTrue(failure.toString().contains("startTimeout must be between 1ms and 24d"));
+      assertTrue(failure.toString().contains("startTimeout must be from 1ms to 24d"));
     }
     for (int port : new int[] {Integer.MIN_VALUE, 0, 65_534, Integer.MAX_VALUE}) {
       var failure =
           assertThrows(IllegalArgumentException.class, () -> builder.listen("127.0.0.1", port));
-      assertTrue(failure.toString().contains("port must be between 1 and 65533"));
+      assertTrue(failure.toString().contains("port must be from 1 to 65533"));
     }
   }
 

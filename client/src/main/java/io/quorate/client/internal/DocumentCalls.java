@@ -219,8 +219,8 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
     // Reject version 0, because the write would be sent without a precondition.
     if (version < 1) {
       throw new IllegalArgumentException(
-          "version must be at least 1; found %d. Pass the version of the document that was read, not of a modified copy"
-              .formatted(version));
+          "version must be from 1 to %d; found %d. Pass the version of the document that was read, not of a modified copy"
+              .formatted(Long.MAX_VALUE, version));
     }
     return Precondition.newBuilder().setVersion(version).build();
   }

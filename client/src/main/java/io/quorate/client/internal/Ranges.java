@@ -48,14 +48,11 @@ public final class Ranges {
   }
 
   public static int atLeast(String name, int value, int min) {
-    return (int) atLeast(name, (long) value, min);
+    return between(name, value, min, Integer.MAX_VALUE);
   }
 
   public static long atLeast(String name, long value, long min) {
-    if (value < min) {
-      throw new IllegalArgumentException(name + " must be at least " + min + "; found " + value);
-    }
-    return value;
+    return between(name, value, min, Long.MAX_VALUE);
   }
 
   public static int between(String name, int value, int min, int max) {
@@ -78,6 +75,6 @@ public final class Ranges {
 
   private static RuntimeException outOfRange(String name, Object value, Object min, Object max) {
     return new IllegalArgumentException(
-        name + " must be between " + min + " and " + max + "; found " + value);
+        name + " must be from " + min + " to " + max + "; found " + value);
   }
 }

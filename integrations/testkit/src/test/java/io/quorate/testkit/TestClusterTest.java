@@ -22,7 +22,7 @@ class TestClusterTest {
       var failure =
           assertThrows(IllegalArgumentException.class, () -> TestCluster.start(annotation));
       assertTrue(
-          String.valueOf(failure.getMessage()).startsWith(name + " must be between "),
+          String.valueOf(failure.getMessage()).startsWith(name + " must be from "),
           failure::toString);
     }
   }

@@ -72,7 +72,7 @@ class QuorateAutoConfigurationTest {
                     assertThat(context)
                         .getFailure()
                         .hasStackTraceContaining(name)
-                        .hasStackTraceContaining("must be between 1ms and 24d"));
+                        .hasStackTraceContaining("must be from 1ms to 24d"));
       }
     }
     runner

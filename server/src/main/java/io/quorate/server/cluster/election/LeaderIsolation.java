@@ -92,11 +92,7 @@ public final class LeaderIsolation {
 
   /** Runs the checks that any member can run before it forwards the request to the leader. */
   public void validate(IsolateLeaderRequest request) {
-    long durationMs = durationMs(request);
-    if (durationMs < 1 || durationMs > MAX_DURATION_MS) {
-      throw RequestException.invalid(
-          "an isolation must last from 1 ms to 1 minute; found " + durationMs + " ms");
-    }
+    RequestException.checkRange("duration_ms", durationMs(request), 1, MAX_DURATION_MS);
     if (replicator.commitPolicy().hasPrimary()) {
       throw RequestException.refused(
           "this cluster has an appointed primary, so no election would replace it; use `quorate"

@@ -56,13 +56,10 @@ record ReplicationModeChange(String mode, int syncQuorum) {
 
   private static ReplicationModeChange parse(SetReplicationModeRequest request, ReplicaSet before) {
     String mode = request.getMode();
-    int quorum = request.getSyncQuorum();
+    int quorum = RequestException.checkCount("sync_quorum", request.getSyncQuorum(), 0, 30);
     if (!MODES.contains(mode)) {
       throw RequestException.invalid(
           "mode must be async, semi-sync or sync; found \"%s\"".formatted(mode));
-    }
-    if (quorum < 0 || quorum > 30) {
-      throw RequestException.invalid("the sync quorum must be 1 to 30; found " + quorum);
     }
     if (!mode.equals("sync") && quorum > 1) {
       throw RequestException.invalid("a sync quorum applies only to mode sync, not to " + mode);
