@@ -115,7 +115,8 @@ public final class ErrorTables {
   /** Calls a non-public static method of another module by reflection. */
   private static Object call(String className, String name, Object argument) {
     try {
-      var method = Class.forName(className).getDeclaredMethod(name, argument.getClass());
+      var type = argument instanceof ErrorDetails ? ErrorDetails.class : argument.getClass();
+      var method = Class.forName(className).getDeclaredMethod(name, type);
       method.setAccessible(true);
       return method.invoke(null, argument);
     } catch (ReflectiveOperationException e) {
