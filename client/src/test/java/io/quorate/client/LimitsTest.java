@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.FakeCluster.Reaction;
 import java.time.Duration;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -193,12 +192,13 @@ class LimitsTest {
   }
 
   @Test
+  @SuppressWarnings("NullAway")
   void encodingFailureReleasesItsPermit() {
-    var leases = client.leases();
-    var tooLong = ChronoUnit.FOREVER.getDuration();
+    var kv = client.kv();
+    var bytes = Bytes.utf8("a");
     for (var i = 0; i < 10; i++) {
-      assertThrows(ArithmeticException.class, () -> leases.grant(tooLong));
-      assertThrows(ArithmeticException.class, () -> leases.async().grant(tooLong));
+      assertThrows(NullPointerException.class, () -> kv.put(bytes, bytes, null));
+      assertThrows(NullPointerException.class, () -> kv.async().put(bytes, bytes, null));
     }
     assertEquals(1, client.kv().async().put("a", "1").join().version());
   }

@@ -103,7 +103,7 @@ class LocalCommandsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"1, has 2 mirrors", "-1, between 0 and 31", "32, between 0 and 31"})
+  @CsvSource({"1, has 2 mirrors", "-1, from 0 to 31", "32, from 0 to 31"})
   void rejectsAnInvalidNumberOfMirrors(int count, String expectedError) throws Exception {
     var file = ClusterFile.of(directory, 1, 0, 7400, Map.of()).withMirrors(2);
     file.save();

@@ -91,7 +91,7 @@ class LeaderIsolationTest {
   @ParameterizedTest
   @ValueSource(longs = {-1, 0, 60_001})
   void rejectsADurationOutsideTheLimits(long durationMs) {
-    assertRejected("from 1 ms to 1 minute", request().setDurationMs(durationMs));
+    assertRejected("duration_ms must be from 1 to 60000", request().setDurationMs(durationMs));
   }
 
   @Test
