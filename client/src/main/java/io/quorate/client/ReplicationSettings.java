@@ -77,7 +77,8 @@ public final class ReplicationSettings extends WrappedValue {
   }
 
   private static int seconds(Duration interval) {
-    if (Ranges.between("interval", interval, Duration.ZERO, Duration.ofHours(1)).getNano() != 0) {
+    if (Ranges.between("interval", interval, Duration.ZERO, Duration.ofHours(1)).toNanosPart()
+        != 0) {
       throw new IllegalArgumentException(
           "interval must be from 0s to 1h, in whole seconds; found "
               + DurationText.format(interval));

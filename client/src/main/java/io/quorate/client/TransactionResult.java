@@ -5,8 +5,8 @@ import java.util.List;
 /** Reports the result of a transaction. Immutable. */
 public interface TransactionResult {
   /**
-   * Returns whether all comparisons held; if true, {@link Transaction#then} was applied, and if
-   * false, {@link Transaction#otherwise} was.
+   * Returns whether all comparisons held; if true, {@link Transaction#then(Op...)} was applied, and
+   * if false, {@link Transaction#otherwise(Op...)} was.
    */
   boolean succeeded();
 

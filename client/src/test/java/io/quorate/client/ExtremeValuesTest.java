@@ -102,7 +102,7 @@ class ExtremeValuesTest {
       if (value instanceof Duration duration) {
         return duration.compareTo((Duration) min) >= 0
             && duration.compareTo((Duration) max) <= 0
-            && (!name.equals("interval") || duration.getNano() == 0);
+            && (!name.equals("interval") || duration.toNanosPart() == 0);
       }
       long number = ((Number) value).longValue();
       return (number >= (long) min && number <= (long) max)

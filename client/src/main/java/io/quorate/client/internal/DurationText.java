@@ -40,8 +40,8 @@ public final class DurationText {
 
   public static String format(Duration duration) {
     var seconds = duration.getSeconds();
-    if (duration.getNano() != 0) {
-      var isWholeMillis = duration.getNano() % 1_000_000 == 0 && seconds == (int) seconds;
+    if (duration.toNanosPart() != 0) {
+      var isWholeMillis = duration.toNanosPart() % 1_000_000 == 0 && seconds == (int) seconds;
       return isWholeMillis ? duration.toMillis() + "ms" : duration.toString();
     }
     if (seconds == 0 || seconds % 3600 != 0) {

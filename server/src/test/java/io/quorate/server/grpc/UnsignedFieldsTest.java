@@ -27,6 +27,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -69,7 +70,7 @@ class UnsignedFieldsTest {
 
   private static int check(TestGrpcServer server, io.grpc.MethodDescriptor<?, ?> method) {
     Descriptor type =
-        ((ProtoMethodDescriptorSupplier) method.getSchemaDescriptor())
+        ((ProtoMethodDescriptorSupplier) Objects.requireNonNull(method.getSchemaDescriptor()))
             .getMethodDescriptor()
             .getInputType();
     var marshaller = ProtoUtils.<Message>marshaller(DynamicMessage.getDefaultInstance(type));
