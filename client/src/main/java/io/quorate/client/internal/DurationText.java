@@ -39,7 +39,7 @@ public final class DurationText {
   }
 
   public static String format(Duration duration) {
-    var seconds = duration.getSeconds();
+    var seconds = duration.toSeconds();
     if (duration.toNanosPart() != 0) {
       var isWholeMillis = duration.toNanosPart() % 1_000_000 == 0 && seconds == (int) seconds;
       return isWholeMillis ? duration.toMillis() + "ms" : duration.toString();
