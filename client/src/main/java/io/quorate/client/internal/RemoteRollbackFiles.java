@@ -59,7 +59,7 @@ record RemoteRollbackFiles(
       var page =
           unary.queryNode(address, ClusterGrpc.getReadRollbackMethod(), request.build(), timeout);
       consumer.accept(page);
-      request.setFrom(page.getNext());
-    } while (request.getFrom() != 0);
+      request.setPage(page.getNextPage());
+    } while (request.getPage() != 0);
   }
 }

@@ -129,7 +129,7 @@ public record NodeRoutes(AdminRequestExecutor admin) {
     static RollbackPage of(ReadRollbackReply reply) {
       return new RollbackPage(
           reply.getRecordsList().stream().map(RolledBackValue::of).toList(),
-          JsonFields.unsignedUnlessZero(reply.getNext()));
+          JsonFields.unsignedUnlessZero(reply.getNextPage()));
     }
   }
 
@@ -226,7 +226,7 @@ public record NodeRoutes(AdminRequestExecutor admin) {
 
   private CompletableFuture<RollbackPage> rollback(RollbackName request, ApiCall call) {
     long from = request.page == null ? 0 : JsonFields.parseUnsigned("page", request.page);
-    var read = ReadRollbackRequest.newBuilder().setName(request.name).setFrom(from);
+    var read = ReadRollbackRequest.newBuilder().setName(request.name).setPage(from);
     return admin
         .onNodeOrForward(request.node, READ_ROLLBACK, read.build(), call)
         .thenApply(RollbackPage::of);

@@ -228,7 +228,7 @@ public final class RollbackStore {
 
   public ReadRollbackReply read(ReadRollbackRequest request) {
     String name = request.getName();
-    return onRollback(name, () -> page(name, request.getPart(), request.getFrom()));
+    return onRollback(name, () -> page(name, request.getPart(), request.getPage()));
   }
 
   public UpdateRollbackReply markReplayed(String name) {
@@ -345,7 +345,7 @@ public final class RollbackStore {
                   : 0;
           case UNRECOGNIZED -> throw RequestException.invalid("unknown part of a rollback");
         };
-    return reply.setNext(next).build();
+    return reply.setNextPage(next).build();
   }
 
   /**
