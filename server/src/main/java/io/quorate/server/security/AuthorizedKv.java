@@ -26,6 +26,7 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiPredicate;
@@ -259,7 +260,7 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api)
       }
 
       private @Nullable WatchResponse authorize(@Nullable WatchResponse response) {
-        if (response != null && (authorizer.policy() != checked.policy || nextCheck.isPast())) {
+        if (response != null && (!isCurrent(checked) || nextCheck.isPast())) {
           checked = checkAgain(WATCH, request, checked);
           nextCheck = Deadline.after(WATCH_RECHECK_INTERVAL);
         }
@@ -285,12 +286,15 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api)
   }
 
   /**
-   * An authenticated caller, and the policy that authenticated it.
+   * An authenticated caller, and the version of the policy that authenticated it.
    *
    * @param context the request's context with the verified identity
    */
   private record Access(
-      @Nullable CompiledPolicy policy, Identity identity, RequestContext context) {}
+      @Nullable Object policyVersion,
+      boolean enforced,
+      Identity identity,
+      RequestContext context) {}
 
   /** Executes the allowed requests of a batch, and returns one future for each. */
   private interface Batch<Q, R> {
@@ -301,7 +305,15 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api)
     CompiledPolicy policy = authorizer.policy();
     Identity identity = Authorizer.authenticate(policy, context.caller());
     Caller caller = context.caller().authorizedAs(identity.principal());
-    return new Access(policy, identity, context.withCaller(caller));
+    return new Access(
+        policy == null ? null : policy.version,
+        policy != null && policy.enforced,
+        identity,
+        context.withCaller(caller));
+  }
+
+  private boolean isCurrent(Access access) {
+    return Objects.equals(authorizer.policyVersion(), access.policyVersion);
   }
 
   private <Q, R> List<CompletableFuture<R>> dispatch(
@@ -314,7 +326,7 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api)
           request -> authorizer.denied(context.caller(), kind.action.apply(request), e));
       return Collections.nCopies(requests.size(), CompletableFuture.failedFuture(e));
     }
-    if (access.policy == null || !access.policy.enforced) {
+    if (!access.enforced) {
       return batch.execute(requests, access);
     }
     List<Q> allowed = new ArrayList<>(requests.size());
@@ -351,9 +363,7 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api)
    * data that was written after the caller lost access. Returns the caller's current identity.
    */
   private <Q> Identity recheck(Kind<Q> kind, Q request, Access earlier) {
-    return authorizer.policy() == earlier.policy
-        ? earlier.identity
-        : checkAgain(kind, request, earlier).identity;
+    return isCurrent(earlier) ? earlier.identity : checkAgain(kind, request, earlier).identity;
   }
 
   private <Q> Access checkAgain(Kind<Q> kind, Q request, Access earlier) {

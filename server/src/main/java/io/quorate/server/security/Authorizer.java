@@ -331,7 +331,8 @@ public final class Authorizer {
 
   /** Returns an object that is replaced when the policy changes, or null while that is unknown. */
   public @Nullable Object policyVersion() {
-    return policy();
+    CompiledPolicy policy = policy();
+    return policy == null ? null : policy.version;
   }
 
   /** Returns the current policy, or null if this node does not know it yet. */

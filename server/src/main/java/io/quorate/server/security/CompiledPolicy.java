@@ -27,6 +27,11 @@ final class CompiledPolicy {
   final AuthPolicy source;
   final boolean enforced;
 
+  /**
+   * Identifies this policy in open calls, which must not keep it on the heap once it is replaced.
+   */
+  final Object version = new Object();
+
   private final InstantSource clock;
   private final Map<String, Permissions.Role> roles = new HashMap<>();
   private final Map<String, Identity> users = new HashMap<>();

@@ -22,16 +22,27 @@ import io.quorate.proto.v1.ListCollections;
 import io.quorate.proto.v1.Permission;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.WatchRequest;
+import io.quorate.proto.v1.WatchResponse;
+import io.quorate.server.admission.Admission;
+import io.quorate.server.admission.CallType;
+import io.quorate.server.admission.ProcessResources;
+import io.quorate.server.admission.Ticket;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.Credentials;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.Principal;
+import io.quorate.server.api.Priority;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.WatchApi;
+import io.quorate.server.api.WatchApi.WatchStream;
+import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.config.TestConfigs;
 import io.quorate.tls.BearerToken;
+import java.lang.ref.WeakReference;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -160,6 +171,34 @@ class AuthorizerTest {
     }
   }
 
+  /** Clients that each get a token and then open a watch would retain one policy each. */
+  @Test
+  void idleCallsAndWatchesDoNotRetainAReplacedPolicy() {
+    policy = Optional.of(POLICY.toBuilder().build());
+    var replaced = new WeakReference<>(policy.orElseThrow());
+    var admission =
+        new Admission(authorizer, ProcessResources.unshared(), NetworkSettings.DEFAULT_CONNECTIONS);
+    var type = new CallType("test", Rule.AUTHENTICATED, CallType.Kind.WATCH, Priority.NORMAL);
+    var request = WatchRequest.newBuilder().setKey(bytes("a")).build();
+    AuthorizedKv kv = protect(_ -> new CompletableFuture<>());
+
+    try (Ticket ticket = admission.admit(type, ALICE, _ -> {});
+        WatchStream watch = kv.watch(request, context()).join()) {
+      ticket.acceptRequest();
+      policy = Optional.of(POLICY.toBuilder().clearTokens().build());
+      assertTrue(rejection(ALICE).startsWith("UNAUTHENTICATED"));
+      await()
+          .until(
+              () -> {
+                System.gc();
+                return replaced.get() == null;
+              });
+
+      assertThrows(RequestException.class, ticket::acceptRequest);
+      assertThrows(RequestException.class, watch::poll);
+    }
+  }
+
   @Test
   void theNextPageOfCollectionsIsNeverAHiddenName() {
     AuthorizedKv kv =
@@ -236,8 +275,29 @@ class AuthorizerTest {
 
   private AuthorizedKv protect(Function<ReadRequest, CompletableFuture<ReadReply>> replies) {
     ReadApi reads = (request, _) -> replies.apply(request);
-    return new AuthorizedKv(
-        authorizer, new KvApi((_, _, _) -> List.of(), reads, (_, _) -> new CompletableFuture<>()));
+    WatchApi watches = (_, _) -> CompletableFuture.completedFuture(new EndlessWatch());
+    return new AuthorizedKv(authorizer, new KvApi((_, _, _) -> List.of(), reads, watches));
+  }
+
+  private static final class EndlessWatch implements WatchStream {
+    @Override
+    public WatchResponse poll() {
+      return WatchResponse.getDefaultInstance();
+    }
+
+    @Override
+    public WatchResponse pollRecent(int maxBytes) {
+      return poll();
+    }
+
+    @Override
+    public void requestProgress(long revision) {}
+
+    @Override
+    public void onAvailable(Runnable listener) {}
+
+    @Override
+    public void close() {}
   }
 
   private static CollectionList page(String next, String... names) {
