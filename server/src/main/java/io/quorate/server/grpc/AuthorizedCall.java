@@ -156,6 +156,7 @@ final class AuthorizedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
               .audit()
               .adminAction(ticket.caller(), action, AuditParameters.of(decoded), result);
         }
+        RequestDecoder.checkRanges(decoded);
         if (rule == Rule.CLUSTER_ADMIN) {
           authorizer.confirm(ticket.caller(), CommandText.UNKNOWN);
         }

@@ -6,7 +6,6 @@ import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
-import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
@@ -148,13 +147,7 @@ public final class GrpcServer {
    * Registers a service. Calls to a Quorate service fail with UNAVAILABLE until it is registered.
    */
   public void add(BindableService service) {
-    registry.add(service, this::checkRanges);
-  }
-
-  private <Q, R> ServerCall.Listener<Q> checkRanges(
-      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    return new CheckingListener<>(
-        call, next.startCall(call, headers), errors, RequestDecoder::checkRanges);
+    registry.add(service);
   }
 
   /** Registers the services that consist of the given administrative calls. */

@@ -1,5 +1,6 @@
 package io.quorate.server.grpc;
 
+import io.grpc.ForwardingServerCallListener;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -54,7 +55,27 @@ final class PeerAuthInterceptor implements ServerInterceptor {
     if (forMirror || !caller.hasCertificate()) {
       return service;
     }
-    return new CheckingListener<>(call, service, errors, message -> checkSender(caller, message));
+    return new ForwardingServerCallListener<>() {
+      private ServerCall.Listener<Q> delegate = service;
+
+      @Override
+      protected ServerCall.Listener<Q> delegate() {
+        return delegate;
+      }
+
+      @Override
+      public void onMessage(Q message) {
+        try {
+          checkSender(caller, message);
+        } catch (RequestException e) {
+          if (delegate.equals(service)) {
+            delegate = GroupIdentityInterceptor.reject(call, errors, e);
+            service.onCancel();
+          }
+        }
+        delegate.onMessage(message);
+      }
+    };
   }
 
   private static void checkSender(PeerVerifier.Call caller, Object message) {

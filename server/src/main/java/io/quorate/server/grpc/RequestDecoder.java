@@ -89,11 +89,9 @@ final class RequestDecoder {
   }
 
   /** Checks the range of the numbers in a request that gRPC has already decoded. */
-  static void checkRanges(Object request) {
+  static void checkRanges(Message request) {
     try {
-      if (request instanceof Message message) {
-        var _ = scan(message, message.toByteString());
-      }
+      var _ = scan(request, request.toByteString());
     } catch (IOException e) {
       throw malformed(e);
     }
