@@ -8,7 +8,6 @@ import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.ServiceDescriptor;
 import io.grpc.stub.ServerCalls;
 import io.quorate.server.admin.AdminCall;
 import io.quorate.server.admin.AdminServices;
@@ -32,13 +31,10 @@ record AdminService(List<AdminCall<?, ?>> calls, AdminServices node, UnaryReplie
   public ServerServiceDefinition bindService() {
     MethodDescriptor<?, ?> first = calls.getFirst().method();
     // The schema of a method includes that of its service, which the reflection service needs.
-    var descriptor =
-        ServiceDescriptor.newBuilder(Objects.requireNonNull(first.getServiceName()))
-            .setSchemaDescriptor(first.getSchemaDescriptor());
-    calls.forEach(call -> descriptor.addMethod(call.method()));
-    var service = ServerServiceDefinition.builder(descriptor.build());
-    calls.forEach(call -> service.addMethod(bind(call)));
-    return service.build();
+    return ServiceRegistry.define(
+        Objects.requireNonNull(first.getServiceName()),
+        first.getSchemaDescriptor(),
+        calls.stream().map(this::bind).toArray(ServerMethodDefinition<?, ?>[]::new));
   }
 
   private <Q extends Message, A extends Message> ServerMethodDefinition<Q, A> bind(

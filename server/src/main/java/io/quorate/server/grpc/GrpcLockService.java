@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 public record GrpcLockService(LockApi locks, GrpcErrorMapper errors) implements NonBlockingService {
   @Override
   public ServerServiceDefinition bindService() {
-    return NonBlockingService.define(
+    return ServiceRegistry.define(
         LockGrpc.SERVICE_NAME,
         LockGrpc.getServiceDescriptor().getSchemaDescriptor(),
         GrpcRpcCall.bindNative(

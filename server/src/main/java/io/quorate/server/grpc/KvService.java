@@ -60,7 +60,7 @@ public final class KvService implements NonBlockingService, AutoCloseable {
   @Override
   public ServerServiceDefinition bindService() {
     var stream = KvGrpc.getStreamMethod();
-    return NonBlockingService.define(
+    return ServiceRegistry.define(
         KvGrpc.SERVICE_NAME,
         (ProtoFileDescriptorSupplier) () -> KvReflectionSchema.FILE,
         ServerMethodDefinition.create(

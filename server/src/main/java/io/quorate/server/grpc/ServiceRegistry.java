@@ -8,6 +8,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
 import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.v1.AuthGrpc;
@@ -74,6 +75,16 @@ final class ServiceRegistry extends HandlerRegistry {
             .collect(
                 Collectors.toUnmodifiableMap(
                     MethodDescriptor::getFullMethodName, this::rejectingMethod));
+  }
+
+  /** Defines a service whose methods are not bound by generated code. */
+  static ServerServiceDefinition define(
+      String name, @Nullable Object schema, ServerMethodDefinition<?, ?>... methods) {
+    var descriptor = ServiceDescriptor.newBuilder(name).setSchemaDescriptor(schema);
+    Stream.of(methods).forEach(method -> descriptor.addMethod(method.getMethodDescriptor()));
+    var service = ServerServiceDefinition.builder(descriptor.build());
+    Stream.of(methods).forEach(service::addMethod);
+    return service.build();
   }
 
   void add(BindableService service, ServerInterceptor... interceptors) {

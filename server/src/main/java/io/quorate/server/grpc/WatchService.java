@@ -31,7 +31,7 @@ public record WatchService(WatchApi watches, GrpcErrorMapper errors) implements 
 
   @Override
   public ServerServiceDefinition bindService() {
-    return NonBlockingService.define(
+    return ServiceRegistry.define(
         WatchGrpc.SERVICE_NAME,
         WatchGrpc.getServiceDescriptor().getSchemaDescriptor(),
         GrpcRpcCall.bindNative(
