@@ -52,7 +52,7 @@ class AsyncClient(KeyMethods, DocumentMethods):
             or a staleness bound such as "bounded:500ms".
         concern: The write concern, such as "majority" or "all". The default is the quorum of the
             cluster's replication mode.
-        client_name: The name in `quorate top` and `quorate top clients`. The default is "python-PID".
+        client_name: The name that `quorate top` shows. The default is "python-PID".
         transport: An httpx transport that replaces the network, for example in tests.
     """
 
