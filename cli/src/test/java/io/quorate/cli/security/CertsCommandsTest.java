@@ -180,7 +180,7 @@ class CertsCommandsTest {
     "--client ca, would collide",
     "--client admin-key, would collide",
     "--node admin=db1, given twice",
-    "--ca-ttl 99999d, too long",
+    "--ca-ttl 99999d, must be from 1ms to 36500d",
     "--renew, there is no CA",
   })
   void invalidArgumentsWriteNothing(String arguments, String expectedError) {
