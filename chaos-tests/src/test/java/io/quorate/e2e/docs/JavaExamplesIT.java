@@ -4,8 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.cluster.Cluster;
 import io.quorate.client.QuorateClient;
-import io.quorate.embedded.Quorate;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -19,6 +20,7 @@ import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compiles the client examples of the README and the guides, and runs each twice on one node. */
@@ -52,13 +54,15 @@ class JavaExamplesIT {
         }
       """;
 
+  @RegisterExtension final Clusters clusters = new Clusters();
+
   @Test
   void examplesWorkOnTheirSecondRunToo(@TempDir Path dir) throws Exception {
     var examples = examples();
     assertTrue(examples.size() > 25, "found only " + examples.size() + " examples");
-    try (var node = Quorate.embedded().start();
-        var loader =
-            new URLClassLoader(new URL[] {dir.toUri().toURL()}, getClass().getClassLoader())) {
+    var node = clusters.start(Cluster.named("examples").inProcess().nodes(1)).node("n1");
+    try (var loader =
+        new URLClassLoader(new URL[] {dir.toUri().toURL()}, getClass().getClassLoader())) {
       compile(examples, node.address(), dir);
       node.client().kv().put("account/a", "100");
       node.client().kv().put("account/b", "100");
