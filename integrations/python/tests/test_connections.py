@@ -117,7 +117,10 @@ def test_a_grpc_port_is_reported_as_the_wrong_port(node: Node) -> None:
         client.get("k")
 
 
-def test_a_call_ends_whenever_its_timeout_expires() -> None:
+def test_a_call_ends_whenever_its_timeout_expires(monkeypatch: pytest.MonkeyPatch) -> None:
+    # Like a retry, these calls may have less time left than the smallest valid timeout.
+    monkeypatch.setattr("quorate._calls.seconds", lambda *_: None)
+
     async def main(endpoint: str) -> None:
         # Some of these timeouts expire just as the connection is established.
         for microseconds in range(10, 3000, 10):

@@ -81,7 +81,7 @@ test("an edit keeps the TTL, the lease, binary data and line endings", async (op
   assert.equal(withTtl.value, `${crlf.value}!`);
   assert.ok(withTtl.ttl_ms > 500_000 && withTtl.ttl_ms <= 600_000, `TTL: ${withTtl.ttl_ms}`);
 
-  const mixed = { value: "a\r\nb\nc\r\\x41 é", lease };
+  const mixed = { value: "a\r\nb\nc\r\\x41 é", lease_id: lease };
   const withLease = await append("keep/mixed", keyPath("keep/mixed"), mixed);
   assert.deepEqual([withLease.value, withLease.lease_id], [`${mixed.value}!`, lease]);
 

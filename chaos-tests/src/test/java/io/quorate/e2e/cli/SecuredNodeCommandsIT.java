@@ -126,7 +126,7 @@ class SecuredNodeCommandsIT {
             "QUORATE_CLIENT_CERT", tls.certificate("admin").toString(),
             "QUORATE_CLIENT_KEY", tls.key("admin").toString());
     InProcessCli.run(variables, "", "kv", "get", "ready").expect(ExitCode.OK);
-    var script = "kv get ready\nuser list\n";
+    var script = "kv get ready\nauth user list\n";
     InProcessCli.run(Map.of(), script, ("shell " + options).split(" ", -1)).expect(ExitCode.OK);
   }
 

@@ -253,7 +253,10 @@ class DocumentApiIT {
     assertRejected("finite", () -> documents.insert("a", new float[] {1, Float.NaN, 0}, Map.of()));
     assertRejected("$exists", () -> documents.query(Filter.of(Map.of("a", Map.of("$near", 1)))));
     assertRejected("3", () -> documents.search(new float[] {1}, 10));
-    assertRejected("1000", () -> documents.search(new float[] {1, 0, 0}, 5000));
+    var outOfRange =
+        assertThrows(
+            IllegalArgumentException.class, () -> documents.search(new float[] {1, 0, 0}, 5000));
+    assertEquals("limit must be from 1 to 1000; found 5000", outOfRange.getMessage());
   }
 
   private static void assertRejected(String expected, Runnable call) {

@@ -124,13 +124,12 @@ class DocumentSafetyIT {
             documents.search(VECTOR, 1).hits().getFirst().document(),
             documents.query(Filter.all()).documents().getFirst())) {
       var changed = read.with("clicks", 1);
-      var transaction = Transaction.when().then(Op.upsert(documents.name(), changed));
       assertContains(
           "updateMetadata",
           assertThrows(
               IllegalArgumentException.class, () -> documents.replace(changed, read.version())));
       assertThrows(IllegalArgumentException.class, () -> documents.upsert(changed));
-      assertThrows(IllegalArgumentException.class, () -> client.kv().transaction(transaction));
+      assertThrows(IllegalArgumentException.class, () -> Op.upsert(documents.name(), changed));
       assertArrayEquals(VECTOR, stored().vector());
       documents.upsert(changed.withVector(VECTOR));
     }
@@ -254,8 +253,8 @@ class DocumentSafetyIT {
             .build()) {
       var same = other.collection(documents.name());
       assertThrows(
-          IllegalArgumentException.class,
-          () -> same.searchAll(VECTOR, SearchOptions.nearest(1001)));
+          InvalidArgumentException.class,
+          () -> same.searchAll(new float[] {1}, SearchOptions.nearest(5)));
       assertEquals(5, same.searchAll(VECTOR, SearchOptions.nearest(5)).hits().size());
     }
     // The second oversized result is that of reading all documents at once.
