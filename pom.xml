@@ -57,8 +57,6 @@
     <test.jvm.args>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
     <!-- The modules with a public API set this to check their Javadoc. Tags that only repeat a name may be missing. -->
     <javadoc.checks>none</javadoc.checks>
-    <!-- The program that the exec plugin runs. The plugin looks for this name in the toolchain, if Maven runs on another JDK. -->
-    <java.executable>java</java.executable>
     <skipTests>false</skipTests>
     <!-- JUnit tag expressions that select the *Test and *IT classes of a tier. The profiles below override them. -->
     <unit.tags>none()</unit.tags>
@@ -84,9 +82,8 @@
     <!-- Recording the cache for nodes pays off in the tests, but not for the launcher's first cluster. -->
     <quorate.aot.nodes.skip>${quorate.aot.skip}</quorate.aot.nodes.skip>
 
-    <!-- The newest versions with published executables: gRPC 1.84+ lacks protoc-gen-grpc-java, and protobuf 4.36.0 lacks protoc. -->
-    <grpc.version>1.83.1</grpc.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <grpc.version>1.86.0</grpc.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <!-- The code generator versions. Generated code needs runtime libraries of the same version or newer, and applications may use
          older libraries than this build: Spring Boot 4.1.0 has gRPC 1.80.0 and protobuf 4.34.2. (protoc 4.33.6 is published for
          Linux only.) -->
@@ -94,12 +91,11 @@
     <grpc.generator.version>1.80.0</grpc.generator.version>
     <jetcd.version>0.8.7</jetcd.version>
     <ratis.version>3.3.0</ratis.version>
-    <jackson.version>2.22.4</jackson.version>
+    <jackson.version>2.23.1</jackson.version>
     <jmh.version>1.37</jmh.version>
-    <!-- Error Prone 2.51+ depends on artifacts that are not published. -->
-    <errorprone.version>2.50.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
-    <exec-maven-plugin.version>3.6.4</exec-maven-plugin.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
+    <exec-maven-plugin.version>3.8.1</exec-maven-plugin.version>
   </properties>
 
   <dependencyManagement>
@@ -182,7 +178,7 @@
       <dependency>
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
-        <version>33.6.0-jre</version>
+        <version>33.8.0-jre</version>
       </dependency>
 
       <!-- Encrypts backups. -->
@@ -204,7 +200,7 @@
       <dependency>
         <groupId>com.google.code.gson</groupId>
         <artifactId>gson</artifactId>
-        <version>2.14.0</version>
+        <version>2.15.0</version>
       </dependency>
 
       <!-- The Ratis server, including BaseStateMachine. -->
@@ -248,9 +244,9 @@
       <dependency>
         <groupId>org.rocksdb</groupId>
         <artifactId>rocksdbjni</artifactId>
-        <version>11.8.1</version>
+        <version>11.14.0</version>
       </dependency>
-      <!-- Vector and full-text indexes. Avoid 10.5.1, whose merges reduce recall. -->
+      <!-- Vector and full-text indexes. All three modules need the same version, and lucene-analysis-icu 10.6.1 is not published. -->
       <dependency>
         <groupId>org.apache.lucene</groupId>
         <artifactId>lucene-core</artifactId>
@@ -277,23 +273,23 @@
       <dependency>
         <groupId>dev.hardwood</groupId>
         <artifactId>hardwood-core</artifactId>
-        <version>1.0.1.Final</version>
+        <version>1.1.0.Final</version>
       </dependency>
       <dependency>
         <groupId>org.xerial.snappy</groupId>
         <artifactId>snappy-java</artifactId>
-        <version>1.1.10.8</version>
+        <version>1.1.10.13</version>
       </dependency>
       <dependency>
         <groupId>com.github.luben</groupId>
         <artifactId>zstd-jni</artifactId>
-        <version>1.5.7-9</version>
+        <version>1.6.0-3</version>
       </dependency>
       <!-- Backup repositories on S3. -->
       <dependency>
         <groupId>software.amazon.awssdk</groupId>
         <artifactId>bom</artifactId>
-        <version>2.59.7</version>
+        <version>2.61.10</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -301,7 +297,7 @@
       <dependency>
         <groupId>com.dynatrace.hash4j</groupId>
         <artifactId>hash4j</artifactId>
-        <version>0.31.0</version>
+        <version>0.32.0</version>
       </dependency>
 
       <!-- JSON support for the CLI and the HTTP API. -->
@@ -320,7 +316,7 @@
       <dependency>
         <groupId>io.micrometer</groupId>
         <artifactId>micrometer-registry-prometheus</artifactId>
-        <version>1.17.2</version>
+        <version>1.18.1</version>
       </dependency>
       <!-- The web console's component, template and chart libraries, which the browser loads as ES modules. -->
       <dependency>
@@ -342,7 +338,7 @@
       <dependency>
         <groupId>io.opentelemetry</groupId>
         <artifactId>opentelemetry-bom</artifactId>
-        <version>1.68.0</version>
+        <version>1.69.1</version>
         <scope>import</scope>
         <type>pom</type>
       </dependency>
@@ -350,7 +346,7 @@
       <dependency>
         <groupId>org.eclipse.jetty</groupId>
         <artifactId>jetty-server</artifactId>
-        <version>12.1.15</version>
+        <version>12.1.16</version>
       </dependency>
       <!-- CLI parsing: subcommands, options, help and completion. -->
       <dependency>
@@ -363,7 +359,7 @@
       <dependency>
         <groupId>org.jline</groupId>
         <artifactId>jline-reader</artifactId>
-        <version>3.30.17</version>
+        <version>4.7.1</version>
         <exclusions>
           <exclusion>
             <groupId>org.jline</groupId>
@@ -382,7 +378,7 @@
       <dependency>
         <groupId>ch.qos.logback</groupId>
         <artifactId>logback-classic</artifactId>
-        <version>1.6.6</version>
+        <version>1.6.10</version>
       </dependency>
       <!-- @NullMarked and @Nullable, checked by NullAway. -->
       <dependency>
@@ -422,13 +418,13 @@
       <dependency>
         <groupId>org.awaitility</groupId>
         <artifactId>awaitility</artifactId>
-        <version>4.3.0</version>
+        <version>4.4.1</version>
       </dependency>
       <!-- Enforces the dependency rules between packages in tests. -->
       <dependency>
         <groupId>com.tngtech.archunit</groupId>
         <artifactId>archunit</artifactId>
-        <version>1.5.0</version>
+        <version>1.5.1</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
@@ -467,12 +463,12 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -482,19 +478,18 @@
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <!-- The newest version that supports Maven 3.8; 4.x requires Maven 3.9. -->
-          <version>3.10.3</version>
+          <version>5.1.14</version>
           <configuration>
-            <protocVersion>${protoc.version}</protocVersion>
-            <binaryMavenPlugins>
-              <binaryMavenPlugin>
+            <protoc>${protoc.version}</protoc>
+            <plugins>
+              <plugin kind="binary-maven">
                 <groupId>io.grpc</groupId>
                 <artifactId>protoc-gen-grpc-java</artifactId>
                 <version>${grpc.generator.version}</version>
                 <!-- Omits @Generated, which would require javax.annotation. -->
                 <options>@generated=omit</options>
-              </binaryMavenPlugin>
-            </binaryMavenPlugins>
+              </plugin>
+            </plugins>
           </configuration>
           <executions>
             <execution>
@@ -513,7 +508,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-source-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
           <executions>
             <execution>
               <id>sources</id>
@@ -549,7 +544,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>enforce</id>
@@ -559,8 +554,12 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>3.8.6</version>
+                  <version>3.10</version>
                 </requireMavenVersion>
+                <requireJavaVersion>
+                  <version>[25,26)</version>
+                  <message>Quorate must be built with JDK 25. Install it, and set JAVA_HOME to its directory.</message>
+                </requireJavaVersion>
                 <!-- dependencyConvergence is not used, because gRPC and Guava require different versions of annotation jars. -->
                 <requireUpperBoundDeps/>
                 <banDuplicatePomDependencyVersions/>
@@ -598,7 +597,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
         <configuration>
           <argLine>${test.jvm.base} ${test.jvm.args}</argLine>
           <!-- Uses two forks, because the tests spend half of their time waiting for node timeouts. -->
@@ -621,17 +620,7 @@
   </build>
 
   <profiles>
-    <!-- If Maven runs on JDK 25, it needs no toolchain, and compiles in its own JVM, which takes half the CPU time. -->
-    <profile>
-      <id>own-jdk</id>
-      <activation>
-        <jdk>[25,26)</jdk>
-      </activation>
-      <properties>
-        <java.executable>${java.home}/bin/java</java.executable>
-      </properties>
-    </profile>
-    <!-- The regular build, which selects JDK 25 and runs the static analysis. -->
+    <!-- The regular build, which runs the static analysis. -->
     <profile>
       <id>analysis</id>
       <activation>
@@ -641,49 +630,6 @@
       </activation>
       <build>
         <plugins>
-          <!-- Says what to install if JDK 25 is missing. The next plugin would only suggest editing toolchains.xml. -->
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
-            <version>${exec-maven-plugin.version}</version>
-            <inherited>false</inherited>
-            <executions>
-              <execution>
-                <id>require-jdk-25</id>
-                <phase>validate</phase>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
-                <configuration>
-                  <executable>bash</executable>
-                  <arguments>
-                    <argument>-c</argument>
-                    <argument>. deploy/build/jdk.sh; find_jdk</argument>
-                    <argument>mvn</argument>
-                  </arguments>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-
-          <!-- This plugin is not marked as thread-safe, but the root module fills its cache before any other module starts.
-               .mvn/jvm.config therefore hides Maven's warning. -->
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-toolchains-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>jdk-25</id>
-                <goals>
-                  <goal>select-jdk-toolchain</goal>
-                </goals>
-                <configuration>
-                  <version>[25,26)</version>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
@@ -698,21 +644,6 @@
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                 <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-sources/.* -Xep:DefaultLocale:${default.locale.check} -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</arg>
-                <!-- The options for a separate javac process. .mvn/jvm.config has the same ones for Maven's JVM. javac finishes before
-                     C2 pays off, so using only C1 saves a quarter of the compile time. -->
-                <arg>-J-XX:TieredStopAtLevel=1</arg>
-                <arg>-J-XX:+UseSerialGC</arg>
-                <arg>-J-Xms1g</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path>
@@ -742,7 +673,7 @@
         </plugins>
       </build>
     </profile>
-    <!-- Used by deploy/build/quick, which runs Maven on JDK 25. -->
+    <!-- Used by deploy/build/quick. -->
     <profile>
       <id>quick</id>
       <activation>

@@ -181,7 +181,7 @@
             </goals>
             <configuration>
               <skip>${quorate.aot.nodes.skip}</skip>
-              <executable>${java.executable}</executable>
+              <executable>${java.home}/bin/java</executable>
               <outputFile>${project.build.directory}/aot.log</outputFile>
               <environmentVariables>
                 <MALLOC_ARENA_MAX>2</MALLOC_ARENA_MAX>
@@ -215,7 +215,7 @@
             </goals>
             <configuration>
               <skip>${quorate.aot.skip}</skip>
-              <executable>${java.executable}</executable>
+              <executable>${java.home}/bin/java</executable>
               <outputFile>${project.build.directory}/commands.log</outputFile>
               <arguments>
                 <argument>-XX:TieredStopAtLevel=1</argument>

@@ -122,7 +122,7 @@
       <plugin>
         <groupId>com.github.siom79.japicmp</groupId>
         <artifactId>japicmp-maven-plugin</artifactId>
-        <version>0.26.2</version>
+        <version>1.1.0</version>
         <executions>
           <execution>
             <goals>

@@ -235,8 +235,7 @@
       <plugin>
         <groupId>io.github.git-commit-id</groupId>
         <artifactId>git-commit-id-maven-plugin</artifactId>
-        <!-- Version 10.x requires Maven 3.9. -->
-        <version>9.2.0</version>
+        <version>10.1.1</version>
         <configuration>
           <generateGitPropertiesFile>true</generateGitPropertiesFile>
           <!-- Allows building from a source archive, in which case git.properties is omitted. -->

@@ -35,7 +35,6 @@ find_jdk() {
     try_jdk "${on_path%/bin/java}"
   fi
   if [ -z "$java" ]; then
-    # Maven's toolchain discovery searches these directories too.
     for jdk in /usr/lib/jvm/* /usr/java/* /opt/java/* "$HOME"/.sdkman/candidates/java/* "$HOME"/.jdks/*; do try_jdk "$jdk"; done
   fi
   if [ -z "$java" ] && [ -x /usr/libexec/java_home ]; then

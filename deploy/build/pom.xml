@@ -17,16 +17,14 @@
   <properties>
     <!-- Either check or apply. To reformat the sources, run: mvn -pl deploy/build process-sources -Dformat.mode=apply -->
     <format.mode>check</format.mode>
-    <!-- Version 2.0.0 of google-java-format has no all-deps jar. -->
-    <gjf.version>1.36.0</gjf.version>
+    <gjf.version>2.0.0</gjf.version>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
 
   <build>
     <plugins>
-      <!-- The jar is put on -cp explicitly, because includePluginDependencies adds an old Guava. The formatter runs in its own JVM,
-           because it cannot parse Java 25 if Maven runs on an older JDK. -->
+      <!-- The jar is put on -cp explicitly, because includePluginDependencies adds an old Guava. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
@@ -53,7 +51,7 @@
               <goal>exec</goal>
             </goals>
             <configuration>
-              <executable>${java.executable}</executable>
+              <executable>${java.home}/bin/java</executable>
               <arguments>
                 <!-- Use only C1, because the formatter finishes before C2 pays off. -->
                 <argument>-XX:TieredStopAtLevel=1</argument>

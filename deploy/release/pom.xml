@@ -60,7 +60,7 @@
         <artifactId>exec-maven-plugin</artifactId>
         <version>${exec-maven-plugin.version}</version>
         <configuration>
-          <executable>${java.executable}</executable>
+          <executable>${java.home}/bin/java</executable>
           <classpathScope>compile</classpathScope>
         </configuration>
         <executions>
@@ -103,8 +103,7 @@
       <plugin>
         <groupId>org.asciidoctor</groupId>
         <artifactId>asciidoctor-maven-plugin</artifactId>
-        <!-- Version 3.1 and later require Maven 3.8.8. -->
-        <version>3.0.0</version>
+        <version>3.3.0</version>
         <executions>
           <execution>
             <id>man-pages</id>

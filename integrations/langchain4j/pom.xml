@@ -13,19 +13,8 @@
   <description>A LangChain4j embedding store</description>
 
   <properties>
-    <langchain4j.version>1.24.0</langchain4j.version>
+    <langchain4j.version>1.26.0</langchain4j.version>
   </properties>
-
-  <!-- LangChain4j needs a newer Jackson than the server does. -->
-  <dependencyManagement>
-    <dependencies>
-      <dependency>
-        <groupId>com.fasterxml.jackson.core</groupId>
-        <artifactId>jackson-databind</artifactId>
-        <version>2.23.0</version>
-      </dependency>
-    </dependencies>
-  </dependencyManagement>
 
   <dependencies>
     <dependency>

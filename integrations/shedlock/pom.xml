@@ -16,7 +16,7 @@
     <dependency>
       <groupId>net.javacrumbs.shedlock</groupId>
       <artifactId>shedlock-core</artifactId>
-      <version>7.10.1</version>
+      <version>7.12.0</version>
     </dependency>
     <!-- ShedLock's provider tests. Later versions of this artifact are not published. -->
     <dependency>

@@ -13,7 +13,7 @@
   <description>A Spring AI vector store</description>
 
   <properties>
-    <spring.ai.version>2.0.2</spring.ai.version>
+    <spring.ai.version>2.1.1</spring.ai.version>
   </properties>
 
   <!-- The newest of the versions that Spring AI's dependencies and the test kit require. -->
@@ -22,12 +22,12 @@
       <dependency>
         <groupId>tools.jackson.core</groupId>
         <artifactId>jackson-core</artifactId>
-        <version>3.1.7</version>
+        <version>3.3.1</version>
       </dependency>
       <dependency>
         <groupId>com.fasterxml.jackson.core</groupId>
         <artifactId>jackson-annotations</artifactId>
-        <version>2.22</version>
+        <version>2.23</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
@@ -38,11 +38,11 @@
       <artifactId>spring-ai-vector-store</artifactId>
       <version>${spring.ai.version}</version>
     </dependency>
-    <!-- Spring AI's tests for vector stores. They need none of this artifact's dependencies. -->
+    <!-- Spring AI's tests for vector stores. They need none of this artifact's dependencies, and later versions are not published. -->
     <dependency>
       <groupId>org.springframework.ai</groupId>
       <artifactId>spring-ai-test</artifactId>
-      <version>${spring.ai.version}</version>
+      <version>2.0.3</version>
       <scope>test</scope>
       <exclusions>
         <exclusion>

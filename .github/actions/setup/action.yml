@@ -1,5 +1,5 @@
 name: Set up
-description: Installs JDK 17, JDK 25 and micromamba. The runner must already have Maven.
+description: Installs JDK 17, JDK 25, micromamba, Maven 3.10 and Node.js 26. The runner must already have some version of Maven.
 
 runs:
   using: composite
@@ -24,3 +24,12 @@ runs:
       with:
         micromamba-version: 2.3.2-0
         init-shell: none
+
+    - name: Install Maven and Node.js
+      shell: bash
+      working-directory: ${{ runner.temp }}
+      run: |
+        mvn --quiet org.apache.maven.plugins:maven-dependency-plugin:3.11.0:unpack \
+          -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory=.
+        micromamba create --quiet --yes --prefix "$PWD/node" --channel conda-forge nodejs=26.10.0
+        printf '%s\n' "$PWD/apache-maven-3.10.3/bin" "$PWD/node/bin" >>"$GITHUB_PATH"

@@ -8,6 +8,7 @@ import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Transaction;
 import io.quorate.proto.v1.WriteTarget;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Consumer;
@@ -182,7 +183,7 @@ public record OperationInfo(
     var steps = new ArrayList<Operation>();
     walk(operation, steps::add);
     steps.removeIf(Operation::hasTransaction);
-    return steps;
+    return Collections.unmodifiableList(steps);
   }
 
   /** Returns the comparisons of an operation, including those of all nested transactions. */
@@ -192,7 +193,7 @@ public record OperationInfo(
     }
     var compares = new ArrayList<Compare>();
     walk(operation, step -> compares.addAll(step.getTransaction().getComparesList()));
-    return compares;
+    return Collections.unmodifiableList(compares);
   }
 
   private static void walk(Operation operation, Consumer<Operation> visitor) {

@@ -106,7 +106,7 @@ public final class PastKeys implements StateReader {
     void visitRestoredBefore(@Nullable Bytes key) {
       while (wantsMore
           && next != null
-          && (key == null || direction * next.getKey().compareTo(key) < 0)) {
+          && (key == null || direction * Integer.signum(next.getKey().compareTo(key)) < 0)) {
         wantsMore = visitor.visit(next.getKey(), next.getValue());
         next = records.higherEntry(next.getKey());
       }

@@ -135,7 +135,7 @@ final class KnownDifferences {
     response.remove("events");
     var items = new ArrayList<ObjectNode>();
     for (var event : events) items.add(copy.deepCopy().set("event", event));
-    return items;
+    return List.copyOf(items);
   }
 
   private static void mask(JsonNode object, String... fields) {

@@ -216,7 +216,7 @@ final class ParquetDocumentReader implements DocumentSource {
       rowsInBatch = run.getRecordCount();
       row = -1;
       return true;
-    } catch (RuntimeException e) {
+    } catch (IOException | RuntimeException e) {
       // Catch every runtime exception, because a corrupt file can make the Parquet library throw
       // any of them.
       throw invalid("cannot be read from row %d: %s".formatted(number + 1, e.getMessage()));

@@ -23,7 +23,7 @@ record CertificateSummary(X509Certificate certificate) {
     if (certificate.getBasicConstraints() >= 0) usages.add("ca");
     if (Certificates.allowsServerAuth(certificate)) usages.add("server");
     if (Certificates.allowsClientAuth(certificate)) usages.add("client");
-    return usages;
+    return List.copyOf(usages);
   }
 
   Json.Fields json() {

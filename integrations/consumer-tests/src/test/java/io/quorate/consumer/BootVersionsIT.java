@@ -36,7 +36,7 @@ class BootVersionsIT {
   @TempDir private Path project;
 
   @ParameterizedTest
-  @ValueSource(strings = {"3.5.16", "4.0.10", "4.1.0", "4.2.0"})
+  @ValueSource(strings = {"3.5.16", "4.0.10", "4.1.0", "4.2.1"})
   @Timeout(600)
   void theExampleWritesAKeyAndReportsHealthAndMetrics(
       String version, ClusterControl cluster, QuorateClient client) throws Exception {

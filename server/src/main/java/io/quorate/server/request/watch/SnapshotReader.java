@@ -128,7 +128,7 @@ final class SnapshotReader {
       events.add(
           Event.of(head.withSnapshotKey(record.key()), event(wire.getRevision()).setKv(wire)));
     }
-    return events;
+    return List.copyOf(events);
   }
 
   private List<Event> documents(StateView view, Bytes from, WatchCursor head) {
