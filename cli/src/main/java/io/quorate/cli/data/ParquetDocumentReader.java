@@ -6,14 +6,10 @@ import dev.hardwood.metadata.CompressionCodec;
 import dev.hardwood.metadata.RowGroup;
 import dev.hardwood.reader.ColumnReaders;
 import dev.hardwood.reader.ParquetFileReader;
-import dev.hardwood.reader.RowGroupPredicate;
 import io.quorate.cli.CommandFailure;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.EnumSet;
-import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -54,8 +50,7 @@ final class ParquetDocumentReader implements DocumentSource {
   private final ParquetColumns columns;
   private final @Nullable PandasRangeIndex rangeIndex;
   private final boolean hasIds;
-  private final ArrayDeque<RowGroupPredicate> unreadRuns;
-  private @Nullable ColumnReaders run;
+  private @Nullable ColumnReaders readers;
 
   /** The current row within the batch. */
   private int row = -1;
@@ -92,7 +87,6 @@ final class ParquetDocumentReader implements DocumentSource {
               .orElse(null);
       checkOptions(needsVectors);
       hasIds = isRead(options.idColumn());
-      unreadRuns = nonEmptyRuns(footer.rowGroups());
     } catch (IllegalArgumentException e) {
       close();
       throw invalid(String.valueOf(e.getMessage()));
@@ -145,26 +139,6 @@ final class ParquetDocumentReader implements DocumentSource {
     }
   }
 
-  /**
-   * Selects each run of consecutive row groups that have rows, because Hardwood 1.0.1 fails on an
-   * empty row group. It can select row groups only by the file offset of their midpoint.
-   */
-  private static ArrayDeque<RowGroupPredicate> nonEmptyRuns(List<RowGroup> groups) {
-    var runs = new ArrayDeque<RowGroupPredicate>();
-    var midpoints = new LongSummaryStatistics();
-    for (var i = 0; i <= groups.size(); i++) {
-      if (i < groups.size() && groups.get(i).numRows() > 0) {
-        var chunks = groups.get(i).columns();
-        var size = chunks.stream().mapToLong(it -> it.metaData().totalCompressedSize()).sum();
-        midpoints.accept(chunks.getFirst().chunkStartOffset() + size / 2);
-      } else if (midpoints.getCount() > 0) {
-        runs.add(RowGroupPredicate.byteRange(midpoints.getMin(), midpoints.getMax() + 1));
-        midpoints = new LongSummaryStatistics();
-      }
-    }
-    return runs;
-  }
-
   private CommandFailure invalid(String reason) {
     return CommandFailure.usage(name + " " + reason);
   }
@@ -202,18 +176,12 @@ final class ParquetDocumentReader implements DocumentSource {
 
   private boolean nextBatch() {
     try {
-      while (run == null || !run.nextBatch()) {
-        if (run != null) run.close();
-        run = null;
-        if (unreadRuns.isEmpty()) return false;
-        run =
-            file.buildColumnReaders(columns.projection())
-                .filter(unreadRuns.remove())
-                .batchSize(BATCH_SIZE)
-                .build();
+      if (readers == null) {
+        readers = file.buildColumnReaders(columns.projection()).batchSize(BATCH_SIZE).build();
       }
-      columns.load(run);
-      rowsInBatch = run.getRecordCount();
+      if (!readers.nextBatch()) return false;
+      columns.load(readers);
+      rowsInBatch = readers.getRecordCount();
       row = -1;
       return true;
     } catch (IOException | RuntimeException e) {
@@ -230,7 +198,7 @@ final class ParquetDocumentReader implements DocumentSource {
 
   @Override
   public void close() throws IOException {
-    if (run != null) run.close();
+    if (readers != null) readers.close();
     file.close();
     context.close();
   }
