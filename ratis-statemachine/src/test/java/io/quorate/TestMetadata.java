@@ -34,10 +34,8 @@ public final class TestMetadata {
   public static Fields fields(Map<?, ?> map) {
     var fields = Fields.newBuilder();
     new TreeMap<>(map)
-        .forEach(
-            (name, value) ->
-                fields.addFields(
-                    Field.newBuilder().setName(name.toString()).setValue(value(value))));
+        .forEach((name, value) ->
+            fields.addFields(Field.newBuilder().setName(name.toString()).setValue(value(value))));
     return fields.build();
   }
 }

@@ -61,18 +61,16 @@ public final class TestOperations {
       long leaseId,
       boolean returnPrevious,
       long ttlMs) {
-    return of(
-        operation -> {
-          var put =
-              operation.getPutBuilder().setKey(key.toByteString()).setValue(value.toByteString());
-          put.setLeaseId(leaseId).setReturnPrevious(returnPrevious);
-          if (!precondition.equals(NONE)) {
-            put.setPrecondition(precondition);
-          }
-          if (ttlMs != 0) {
-            put.setTtlMs(ttlMs);
-          }
-        });
+    return of(operation -> {
+      var put = operation.getPutBuilder().setKey(key.toByteString()).setValue(value.toByteString());
+      put.setLeaseId(leaseId).setReturnPrevious(returnPrevious);
+      if (!precondition.equals(NONE)) {
+        put.setPrecondition(precondition);
+      }
+      if (ttlMs != 0) {
+        put.setTtlMs(ttlMs);
+      }
+    });
   }
 
   public static ClientOperation delete(Bytes key) {
@@ -81,21 +79,19 @@ public final class TestOperations {
 
   public static ClientOperation delete(
       Bytes key, Precondition precondition, boolean returnPrevious) {
-    return of(
-        it ->
-            it.getDeleteBuilder()
-                .setKey(key.toByteString())
-                .setPrecondition(precondition)
-                .setReturnPrevious(returnPrevious));
+    return of(it ->
+        it.getDeleteBuilder()
+            .setKey(key.toByteString())
+            .setPrecondition(precondition)
+            .setReturnPrevious(returnPrevious));
   }
 
   public static ClientOperation deleteRange(Bytes start, Bytes end, int limit) {
-    return of(
-        it ->
-            it.getDeleteRangeBuilder()
-                .setStart(start.toByteString())
-                .setEnd(end.toByteString())
-                .setLimit(limit));
+    return of(it ->
+        it.getDeleteRangeBuilder()
+            .setStart(start.toByteString())
+            .setEnd(end.toByteString())
+            .setLimit(limit));
   }
 
   public static ClientOperation get(Bytes key) {
@@ -104,12 +100,11 @@ public final class TestOperations {
 
   public static ClientOperation transaction(
       List<Compare> compares, List<ClientOperation> then, List<ClientOperation> otherwise) {
-    return of(
-        it ->
-            it.getTransactionBuilder()
-                .addAllCompares(compares)
-                .addAllThen(then.stream().map(ClientOperation::operation).toList())
-                .addAllOtherwise(otherwise.stream().map(ClientOperation::operation).toList()));
+    return of(it ->
+        it.getTransactionBuilder()
+            .addAllCompares(compares)
+            .addAllThen(then.stream().map(ClientOperation::operation).toList())
+            .addAllOtherwise(otherwise.stream().map(ClientOperation::operation).toList()));
   }
 
   /**
@@ -179,14 +174,13 @@ public final class TestOperations {
 
   public static ClientOperation alterCollection(
       String name, List<String> add, List<String> drop, @Nullable EmbedderConfig embedder) {
-    return of(
-        operation -> {
-          var alter = operation.getAlterCollectionBuilder().setName(name);
-          alter.addAllAddIndexes(add).addAllDropIndexes(drop);
-          if (embedder != null) {
-            alter.setEmbedder(embedder);
-          }
-        });
+    return of(operation -> {
+      var alter = operation.getAlterCollectionBuilder().setName(name);
+      alter.addAllAddIndexes(add).addAllDropIndexes(drop);
+      if (embedder != null) {
+        alter.setEmbedder(embedder);
+      }
+    });
   }
 
   public static ClientOperation dropCollection(String name) {
@@ -195,12 +189,11 @@ public final class TestOperations {
 
   public static ClientOperation putDocuments(
       String collection, List<Document> documents, Precondition precondition) {
-    return of(
-        it ->
-            it.getPutDocumentsBuilder()
-                .setCollection(collection)
-                .addAllDocuments(documents)
-                .setPrecondition(precondition));
+    return of(it ->
+        it.getPutDocumentsBuilder()
+            .setCollection(collection)
+            .addAllDocuments(documents)
+            .setPrecondition(precondition));
   }
 
   public static ClientOperation deleteDocuments(
@@ -214,14 +207,13 @@ public final class TestOperations {
       Precondition precondition,
       Fields filter,
       boolean partial) {
-    return of(
-        it ->
-            it.getDeleteDocumentsBuilder()
-                .setCollection(collection)
-                .addAllIds(ids)
-                .setPrecondition(precondition)
-                .setFilter(filter)
-                .setPartial(partial));
+    return of(it ->
+        it.getDeleteDocumentsBuilder()
+            .setCollection(collection)
+            .addAllIds(ids)
+            .setPrecondition(precondition)
+            .setFilter(filter)
+            .setPartial(partial));
   }
 
   public static ClientOperation updateDocuments(
@@ -230,13 +222,12 @@ public final class TestOperations {
       Fields set,
       List<String> unset,
       Precondition precondition) {
-    return of(
-        it ->
-            it.getUpdateDocumentsBuilder()
-                .setCollection(collection)
-                .addAllIds(ids)
-                .setSet(set)
-                .addAllUnset(unset)
-                .setPrecondition(precondition));
+    return of(it ->
+        it.getUpdateDocumentsBuilder()
+            .setCollection(collection)
+            .addAllIds(ids)
+            .setSet(set)
+            .addAllUnset(unset)
+            .setPrecondition(precondition));
   }
 }

@@ -31,42 +31,38 @@ public final class TestResults {
 
   public static OperationResult put(
       long version, long createRevision, @Nullable KeyValue previous) {
-    return of(
-        result -> {
-          var put = result.getPutBuilder().setVersion(version).setCreateRevision(createRevision);
-          if (previous != null) {
-            put.setPrevious(previous.toProto());
-          }
-        });
+    return of(result -> {
+      var put = result.getPutBuilder().setVersion(version).setCreateRevision(createRevision);
+      if (previous != null) {
+        put.setPrevious(previous.toProto());
+      }
+    });
   }
 
   public static OperationResult delete(boolean deleted, @Nullable KeyValue previous) {
-    return of(
-        result -> {
-          var delete = result.getDeleteBuilder().setDeleted(deleted);
-          if (previous != null) {
-            delete.setPrevious(previous.toProto());
-          }
-        });
+    return of(result -> {
+      var delete = result.getDeleteBuilder().setDeleted(deleted);
+      if (previous != null) {
+        delete.setPrevious(previous.toProto());
+      }
+    });
   }
 
   public static OperationResult get(@Nullable KeyValue record) {
-    return of(
-        result -> {
-          var get = result.getGetBuilder().setFound(record != null);
-          if (record != null) {
-            get.setKv(record.toProto());
-          }
-        });
+    return of(result -> {
+      var get = result.getGetBuilder().setFound(record != null);
+      if (record != null) {
+        get.setKv(record.toProto());
+      }
+    });
   }
 
   public static OperationResult deleteRange(int deleted, boolean more, Bytes resume) {
-    return of(
-        it ->
-            it.getDeleteRangeBuilder()
-                .setDeleted(deleted)
-                .setMore(more)
-                .setResume(resume.toByteString()));
+    return of(it ->
+        it.getDeleteRangeBuilder()
+            .setDeleted(deleted)
+            .setMore(more)
+            .setResume(resume.toByteString()));
   }
 
   public static OperationResult transaction(boolean succeeded, List<OperationResult> results) {
@@ -75,14 +71,13 @@ public final class TestResults {
 
   public static OperationResult lease(
       long leaseId, long ttlMs, long remainingMs, long keysDeleted, boolean more) {
-    return of(
-        it ->
-            it.getLeaseBuilder()
-                .setLeaseId(leaseId)
-                .setTtlMs(ttlMs)
-                .setRemainingMs(remainingMs)
-                .setKeysDeleted(keysDeleted)
-                .setMore(more));
+    return of(it ->
+        it.getLeaseBuilder()
+            .setLeaseId(leaseId)
+            .setTtlMs(ttlMs)
+            .setRemainingMs(remainingMs)
+            .setKeysDeleted(keysDeleted)
+            .setMore(more));
   }
 
   public static OperationResult session(long sessionId, long ttlMs) {
@@ -112,12 +107,11 @@ public final class TestResults {
 
   public static OperationResult rejected(
       ErrorCode code, String message, long version, long revision) {
-    return of(
-        it ->
-            it.getRejectedBuilder()
-                .setCode(code)
-                .setMessage(message)
-                .setCurrentVersion(version)
-                .setCurrentRevision(revision));
+    return of(it ->
+        it.getRejectedBuilder()
+            .setCode(code)
+            .setMessage(message)
+            .setCurrentVersion(version)
+            .setCurrentRevision(revision));
   }
 }

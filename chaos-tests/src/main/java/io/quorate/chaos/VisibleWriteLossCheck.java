@@ -151,12 +151,11 @@ public final class VisibleWriteLossCheck {
 
   private Thread repeat(Supplier<CompletableFuture<?>> call) {
     return Thread.ofVirtual()
-        .start(
-            () -> {
-              while (!stopped) {
-                call.get().exceptionally(failure -> null).join();
-              }
-            });
+        .start(() -> {
+          while (!stopped) {
+            call.get().exceptionally(failure -> null).join();
+          }
+        });
   }
 
   /**
@@ -165,41 +164,36 @@ public final class VisibleWriteLossCheck {
    */
   private Thread write(AsyncKv kv, int writer) {
     return Thread.ofVirtual()
-        .start(
-            () -> {
-              var permits = new Semaphore(IN_FLIGHT);
-              for (var number = 1; !stopped; number++) {
-                var token = "<%d.%d>".formatted(writer, number);
-                permits.acquireUninterruptibly();
-                var put =
-                    number % 2 == 0
-                        ? kv.put("shared/" + writer, token)
-                        : kv.put(Bytes.utf8(token), EMPTY_VALUE, PutOptions.defaults().ifAbsent());
-                if (number % 2 == 1) {
-                  lastKey.set(token);
-                }
-                var _ =
-                    put.whenComplete(
-                        (done, failure) -> {
-                          permits.release();
-                          if (failure == null) {
-                            seen.add(token);
-                          } else {
-                            lastFailure = failure.toString();
-                          }
-                        });
-              }
-            });
+        .start(() -> {
+          var permits = new Semaphore(IN_FLIGHT);
+          for (var number = 1; !stopped; number++) {
+            var token = "<%d.%d>".formatted(writer, number);
+            permits.acquireUninterruptibly();
+            var put =
+                number % 2 == 0
+                    ? kv.put("shared/" + writer, token)
+                    : kv.put(Bytes.utf8(token), EMPTY_VALUE, PutOptions.defaults().ifAbsent());
+            if (number % 2 == 1) {
+              lastKey.set(token);
+            }
+            var _ =
+                put.whenComplete((done, failure) -> {
+                  permits.release();
+                  if (failure == null) {
+                    seen.add(token);
+                  } else {
+                    lastFailure = failure.toString();
+                  }
+                });
+          }
+        });
   }
 
   private CompletableFuture<?> read(AsyncKv kv) {
     var keys = IntStream.rangeClosed(1, WRITERS).mapToObj(i -> Bytes.utf8("shared/" + i)).toList();
     return kv.multiGet(keys)
-        .thenAccept(
-            found ->
-                found
-                    .kvs()
-                    .forEach(entry -> entry.ifPresent(pair -> seen.add(pair.value().utf8()))));
+        .thenAccept(found ->
+            found.kvs().forEach(entry -> entry.ifPresent(pair -> seen.add(pair.value().utf8()))));
   }
 
   /**
@@ -209,15 +203,13 @@ public final class VisibleWriteLossCheck {
   private CompletableFuture<?> probe(AsyncKv kv) {
     var key = lastKey.get();
     return kv.put(Bytes.utf8(key), Bytes.utf8("probe"), PutOptions.defaults().ifAbsent())
-        .handle(
-            (done, failure) -> {
-              var cause =
-                  failure == null || failure.getCause() == null ? failure : failure.getCause();
-              if (cause instanceof PreconditionFailedException) {
-                seen.add(key);
-              }
-              return done;
-            });
+        .handle((done, failure) -> {
+          var cause = failure == null || failure.getCause() == null ? failure : failure.getCause();
+          if (cause instanceof PreconditionFailedException) {
+            seen.add(key);
+          }
+          return done;
+        });
   }
 
   /**

@@ -14,20 +14,19 @@ class AllKilledIT {
   @Test
   void losesNoAcknowledgedWrite() throws Exception {
     Cluster.named("all-killed")
-        .run(
-            cluster -> {
-              try (var load = BackgroundWriters.start(cluster.client(), WRITERS)) {
-                for (var round = 0; round < ROUNDS; round++) {
-                  load.awaitAcknowledged(200);
-                  cluster.nodes().parallelStream().forEach(ClusterNode::kill);
-                  cluster.nodes().forEach(ClusterNode::start);
-                  cluster.awaitAllServing();
-                  load.awaitAcknowledged(50);
-                }
-                load.stop();
-                TestLog.line("killed all nodes %d times: %s", ROUNDS, load.ledger());
-                load.verify(cluster);
-              }
-            });
+        .run(cluster -> {
+          try (var load = BackgroundWriters.start(cluster.client(), WRITERS)) {
+            for (var round = 0; round < ROUNDS; round++) {
+              load.awaitAcknowledged(200);
+              cluster.nodes().parallelStream().forEach(ClusterNode::kill);
+              cluster.nodes().forEach(ClusterNode::start);
+              cluster.awaitAllServing();
+              load.awaitAcknowledged(50);
+            }
+            load.stop();
+            TestLog.line("killed all nodes %d times: %s", ROUNDS, load.ledger());
+            load.verify(cluster);
+          }
+        });
   }
 }

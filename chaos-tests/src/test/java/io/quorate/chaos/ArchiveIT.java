@@ -72,16 +72,15 @@ class ArchiveIT {
           .set("backup.repository", REPOSITORY)
           .set("backup.archive", "true")
           .set("backup.archive_interval", "200ms")
-          .run(
-              cluster -> {
-                for (var round = 1; round <= rounds; round++) {
-                  // Some rounds end while the new leader is still taking over the archive.
-                  RecoveryPoint point = loadAndKill(cluster, round == 1 || random.nextInt(5) > 0);
-                  verifyRestore(cluster, quorate, point, round);
-                  restart(cluster, round % 3 == 0 || round == rounds);
-                }
-                cluster.awaitAllServing();
-              });
+          .run(cluster -> {
+            for (var round = 1; round <= rounds; round++) {
+              // Some rounds end while the new leader is still taking over the archive.
+              RecoveryPoint point = loadAndKill(cluster, round == 1 || random.nextInt(5) > 0);
+              verifyRestore(cluster, quorate, point, round);
+              restart(cluster, round % 3 == 0 || round == rounds);
+            }
+            cluster.awaitAllServing();
+          });
     }
   }
 

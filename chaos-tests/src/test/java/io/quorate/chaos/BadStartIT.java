@@ -57,28 +57,26 @@ class BadStartIT {
   void reportsADataDirectoryInUse() throws Exception {
     singleNode()
         .inProcess()
-        .run(
-            running -> {
-              var data = running.node(1).data().toString();
-              assertStartupFails(singleNode().set("node.data_dir", data), data, "use");
-            });
+        .run(running -> {
+          var data = running.node(1).data().toString();
+          assertStartupFails(singleNode().set("node.data_dir", data), data, "use");
+        });
   }
 
   @Test
   void rejectsTheDataDirectoryOfAnotherCluster() throws Exception {
     singleNode()
         .inProcess()
-        .run(
-            cluster -> {
-              var data = cluster.node(1).data().toString();
-              cluster.node(1).terminate();
-              assertStartupFails(
-                  singleNode().set("node.data_dir", data).set("cluster", "elsewhere"),
-                  data,
-                  "\"quorate\"",
-                  "\"elsewhere\"");
-              cluster.node(1).start();
-            });
+        .run(cluster -> {
+          var data = cluster.node(1).data().toString();
+          cluster.node(1).terminate();
+          assertStartupFails(
+              singleNode().set("node.data_dir", data).set("cluster", "elsewhere"),
+              data,
+              "\"quorate\"",
+              "\"elsewhere\"");
+          cluster.node(1).start();
+        });
   }
 
   @Test
@@ -88,26 +86,25 @@ class BadStartIT {
         .set("raft.log_retention_bytes", "8MiB")
         .set("state.flush_bytes", "1MiB")
         .allowErrors("cannot start")
-        .run(
-            cluster -> {
-              var node = cluster.node(1);
-              try (var load = BackgroundWriters.start(cluster.client(), 4, 64 << 10)) {
-                Await.until(
-                    "the log is purged",
-                    Cluster.TIMEOUT,
-                    () -> cluster.status(node).raft().logStartIndex() > 1,
-                    () -> load.ledger() + "; " + cluster.describe());
-              }
-              node.terminate();
-              node.wipeState();
-              node.start();
-              assertEquals(1, node.awaitExit(EXIT_TIMEOUT), () -> node.log().tail(20));
-              assertTrue(node.log().tail(5).contains("Restore the directory"));
+        .run(cluster -> {
+          var node = cluster.node(1);
+          try (var load = BackgroundWriters.start(cluster.client(), 4, 64 << 10)) {
+            Await.until(
+                "the log is purged",
+                Cluster.TIMEOUT,
+                () -> cluster.status(node).raft().logStartIndex() > 1,
+                () -> load.ledger() + "; " + cluster.describe());
+          }
+          node.terminate();
+          node.wipeState();
+          node.start();
+          assertEquals(1, node.awaitExit(EXIT_TIMEOUT), () -> node.log().tail(20));
+          assertTrue(node.log().tail(5).contains("Restore the directory"));
 
-              node.wipe();
-              node.start();
-              cluster.recreateClient().awaitAllServing();
-            });
+          node.wipe();
+          node.start();
+          cluster.recreateClient().awaitAllServing();
+        });
   }
 
   private static ClusterBuilder singleNode() {

@@ -24,12 +24,11 @@ class BindMountBackupIT {
     try {
       Cluster.named("bind-mount-backup")
           .nodes(1)
-          .run(
-              cluster -> {
-                var address = cluster.node(1).address();
-                InProcessCli.run("backup", "create", repository, "--endpoints", address).expect(0);
-                InProcessCli.run("backup", "verify", repository).expect(0);
-              });
+          .run(cluster -> {
+            var address = cluster.node(1).address();
+            InProcessCli.run("backup", "create", repository, "--endpoints", address).expect(0);
+            InProcessCli.run("backup", "verify", repository).expect(0);
+          });
     } finally {
       Shell.run("umount", repository);
     }

@@ -40,15 +40,14 @@ public final class CheckedCache implements AutoCloseable {
   /** Waits until the cache is current, and both it and a map built from its events equal a scan. */
   public void awaitEqualsScan(QuorateClient reader) {
     await()
-        .untilAsserted(
-            () -> {
-              assertTrue(cache.isCurrent(), "the cache is current");
-              try (var scan = reader.kv().scan(ScanOptions.prefix(prefix))) {
-                var expected = scan.stream().toList();
-                assertEquals(expected, List.copyOf(cache.snapshot().values()));
-                assertEquals(expected, List.copyOf(replay().values()));
-              }
-            });
+        .untilAsserted(() -> {
+          assertTrue(cache.isCurrent(), "the cache is current");
+          try (var scan = reader.kv().scan(ScanOptions.prefix(prefix))) {
+            var expected = scan.stream().toList();
+            assertEquals(expected, List.copyOf(cache.snapshot().values()));
+            assertEquals(expected, List.copyOf(replay().values()));
+          }
+        });
   }
 
   private Map<Bytes, KeyValue> replay() {

@@ -139,11 +139,10 @@ class ClientScenariosIT {
   void aResponseIsLost() throws IOException {
     connectThroughRelays(cluster.leader());
     relays.forEach(TcpRelay::discardResponses);
-    clients.writeAndWatch(
-        () -> {
-          clients.awaitApplied();
-          relays.forEach(TcpRelay::cut);
-        });
+    clients.writeAndWatch(() -> {
+      clients.awaitApplied();
+      relays.forEach(TcpRelay::cut);
+    });
     verifyClients();
   }
 

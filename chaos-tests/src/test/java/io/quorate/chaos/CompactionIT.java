@@ -21,44 +21,42 @@ class CompactionIT {
   void deletingFreesSpaceWithoutFurtherWrites() throws Exception {
     cluster("reclaim")
         .set("state.flush_interval", "200ms")
-        .run(
-            cluster -> {
-              put(cluster);
-              awaitStateBytes(cluster, (KEYS - 1) * VALUE_BYTES, Long.MAX_VALUE);
-              for (int i = KEYS / 10; i < KEYS; i++) {
-                cluster.client().kv().delete("key" + i);
-              }
-              awaitStateBytes(cluster, 0, KEYS * VALUE_BYTES / 2);
-            });
+        .run(cluster -> {
+          put(cluster);
+          awaitStateBytes(cluster, (KEYS - 1) * VALUE_BYTES, Long.MAX_VALUE);
+          for (int i = KEYS / 10; i < KEYS; i++) {
+            cluster.client().kv().delete("key" + i);
+          }
+          awaitStateBytes(cluster, 0, KEYS * VALUE_BYTES / 2);
+        });
   }
 
   @Test
   void theCommandRemovesOverwrittenValues() throws Exception {
     cluster("compact")
-        .run(
-            cluster -> {
-              put(cluster);
-              for (int i = 0; i < KEYS; i++) {
-                cluster.client().kv().put("key" + i, "small");
-              }
-              long index = cluster.leader().server().status().getAppliedIndex();
-              Await.until(
-                  "the mirror has caught up, and is listed",
-                  Cluster.TIMEOUT,
-                  () ->
-                      cluster.node("m1").server().status().getMirror().getAppliedIndex() >= index
-                          && !cluster.client().admin().status().mirrors().isEmpty(),
-                  cluster::describe);
-              String endpoint = cluster.leader().address();
-              for (String node : List.of("n1", "m1")) {
-                var disk =
-                    InProcessCli.run("--endpoints", endpoint, "node", "compact", node, "-o", "json")
-                        .expect(0)
-                        .json();
-                assertTrue(disk.get("state_bytes").asLong() < 2 * VALUE_BYTES, disk::toString);
-              }
-              InProcessCli.run("--endpoints", endpoint, "node", "compact", "n9").expect(1);
-            });
+        .run(cluster -> {
+          put(cluster);
+          for (int i = 0; i < KEYS; i++) {
+            cluster.client().kv().put("key" + i, "small");
+          }
+          long index = cluster.leader().server().status().getAppliedIndex();
+          Await.until(
+              "the mirror has caught up, and is listed",
+              Cluster.TIMEOUT,
+              () ->
+                  cluster.node("m1").server().status().getMirror().getAppliedIndex() >= index
+                      && !cluster.client().admin().status().mirrors().isEmpty(),
+              cluster::describe);
+          String endpoint = cluster.leader().address();
+          for (String node : List.of("n1", "m1")) {
+            var disk =
+                InProcessCli.run("--endpoints", endpoint, "node", "compact", node, "-o", "json")
+                    .expect(0)
+                    .json();
+            assertTrue(disk.get("state_bytes").asLong() < 2 * VALUE_BYTES, disk::toString);
+          }
+          InProcessCli.run("--endpoints", endpoint, "node", "compact", "n9").expect(1);
+        });
   }
 
   private static void put(Cluster cluster) {

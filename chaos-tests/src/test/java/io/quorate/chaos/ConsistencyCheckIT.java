@@ -144,10 +144,9 @@ class ConsistencyCheckIT {
         Cluster.TIMEOUT,
         () ->
             Optional.of(scrub(cluster))
-                .filter(
-                    report ->
-                        report.nodes().stream()
-                            .noneMatch(node -> node.result() == ScrubReport.Result.NOT_CHECKED)),
+                .filter(report ->
+                    report.nodes().stream()
+                        .noneMatch(node -> node.result() == ScrubReport.Result.NOT_CHECKED)),
         cluster::describe);
   }
 

@@ -100,19 +100,17 @@ class DiskReserveIT {
       throws Exception {
     Privileged.require("full disks", FaultInjectionPrivileges.missingForMounts());
     builder
-        .beforeStart(
-            cluster -> {
-              for (var node : cluster.nodes()) {
-                cluster.onClose(TmpfsDisk.mount(node.data(), scale.megabytes)::close);
-              }
-            })
-        .run(
-            cluster -> {
-              if (stopsOne) {
-                cluster.followers().getFirst().terminate();
-              }
-              new Scenario(cluster, scale, data).run();
-            });
+        .beforeStart(cluster -> {
+          for (var node : cluster.nodes()) {
+            cluster.onClose(TmpfsDisk.mount(node.data(), scale.megabytes)::close);
+          }
+        })
+        .run(cluster -> {
+          if (stopsOne) {
+            cluster.followers().getFirst().terminate();
+          }
+          new Scenario(cluster, scale, data).run();
+        });
   }
 
   private static final class Scenario {

@@ -41,21 +41,20 @@ class DivergedHistoryIT {
     Cluster.named("two-histories")
         .primary("async")
         .allowErrors(DIVERGENCE_MESSAGE)
-        .run(
-            cluster -> {
-              var kept = cluster.node(2);
-              var discarded = List.of(cluster.node(1), cluster.node(3));
-              diverge(cluster);
-              if (ahead) {
-                promote(cluster.node(1), false);
-              }
-              kept.resume();
-              for (var node : discarded) {
-                assertHaltsAndNames(cluster, node, "n2");
-              }
-              assertHaltsAndNames(cluster, kept, "n[13]");
-              keepOneHistory(cluster, kept, discarded);
-            });
+        .run(cluster -> {
+          var kept = cluster.node(2);
+          var discarded = List.of(cluster.node(1), cluster.node(3));
+          diverge(cluster);
+          if (ahead) {
+            promote(cluster.node(1), false);
+          }
+          kept.resume();
+          for (var node : discarded) {
+            assertHaltsAndNames(cluster, node, "n2");
+          }
+          assertHaltsAndNames(cluster, kept, "n[13]");
+          keepOneHistory(cluster, kept, discarded);
+        });
   }
 
   /**

@@ -65,36 +65,34 @@ class DocumentFilesIT {
     builder
         .apply("files-source")
         .nodes(1)
-        .run(
-            cluster -> {
-              cluster.client().collection("c").create(options);
-              runCli(cluster, directory, "doc", "import", "c", "shards");
-              runCli(cluster, directory, "doc", "export", "c", "c.jsonl");
-              // The final checks would wait for the vector index, which the target builds too.
-              cluster.client().collection("c").drop();
-            });
+        .run(cluster -> {
+          cluster.client().collection("c").create(options);
+          runCli(cluster, directory, "doc", "import", "c", "shards");
+          runCli(cluster, directory, "doc", "export", "c", "c.jsonl");
+          // The final checks would wait for the vector index, which the target builds too.
+          cluster.client().collection("c").drop();
+        });
     builder
         .apply("files-target")
         .nodes(1)
-        .run(
-            cluster -> {
-              runCli(cluster, directory, "doc", "import", "c", "c.jsonl");
-              var copy = cluster.client().collection("c");
-              assertEquals(options, copy.describe().orElseThrow().options());
-              var bytes = ByteBuffer.wrap(Files.readAllBytes(directory.resolve("vectors")));
-              var vectors = bytes.order(ByteOrder.LITTLE_ENDIAN).asFloatBuffer();
-              readAll(
-                  copy,
-                  document -> {
-                    var row = vectors.position() / DIMENSION;
-                    var vector = new float[DIMENSION];
-                    vectors.get(vector);
-                    assertEquals(String.format(Locale.ROOT, "doc-%06d", row), document.id());
-                    assertEquals(metadata(row), document.metadata());
-                    assertArrayEquals(vector, document.vector());
-                  });
-              assertEquals(count * DIMENSION, vectors.position());
-            });
+        .run(cluster -> {
+          runCli(cluster, directory, "doc", "import", "c", "c.jsonl");
+          var copy = cluster.client().collection("c");
+          assertEquals(options, copy.describe().orElseThrow().options());
+          var bytes = ByteBuffer.wrap(Files.readAllBytes(directory.resolve("vectors")));
+          var vectors = bytes.order(ByteOrder.LITTLE_ENDIAN).asFloatBuffer();
+          readAll(
+              copy,
+              document -> {
+                var row = vectors.position() / DIMENSION;
+                var vector = new float[DIMENSION];
+                vectors.get(vector);
+                assertEquals(String.format(Locale.ROOT, "doc-%06d", row), document.id());
+                assertEquals(metadata(row), document.metadata());
+                assertArrayEquals(vector, document.vector());
+              });
+          assertEquals(count * DIMENSION, vectors.position());
+        });
   }
 
   private static Map<String, Object> metadata(long row) {
@@ -111,36 +109,35 @@ class DocumentFilesIT {
       throws Exception {
     var count = 6_000;
     Cluster.named("files-failover")
-        .run(
-            cluster -> {
-              var leader = cluster.leader();
-              var given = startImport(cluster, directory, "given");
-              var generated = startImport(cluster, directory, "generated");
-              try (var withIds = Files.newBufferedWriter(directory.resolve("given"), UTF_8);
-                  var withoutIds = Files.newBufferedWriter(directory.resolve("generated"), UTF_8)) {
-                for (var row = 0; row < count; row++) {
-                  var fields = "\"row\":" + row + ",\"pad\":\"" + "x".repeat(500) + "\"}\n";
-                  withIds.write("{\"id\":" + row + "," + fields);
-                  withoutIds.write("{" + fields);
-                  if (row == count / 2) leader.kill();
-                }
-              }
-              assertEquals(0, given.waitFor(), Files.readString(directory.resolve("given.err")));
-              assertEquals(
-                  0, generated.waitFor(), Files.readString(directory.resolve("generated.err")));
-              leader.start();
-              cluster.awaitAllServing();
-              for (var name : List.of("given", "generated")) {
-                var collection = cluster.client().collection(name);
-                assertEquals(count, collection.count(Filter.all()));
-                readAll(
-                    collection,
-                    document -> {
-                      assertEquals(Long.valueOf(document.id()), document.get("row"));
-                      assertEquals(1, document.version(), document::toString);
-                    });
-              }
-            });
+        .run(cluster -> {
+          var leader = cluster.leader();
+          var given = startImport(cluster, directory, "given");
+          var generated = startImport(cluster, directory, "generated");
+          try (var withIds = Files.newBufferedWriter(directory.resolve("given"), UTF_8);
+              var withoutIds = Files.newBufferedWriter(directory.resolve("generated"), UTF_8)) {
+            for (var row = 0; row < count; row++) {
+              var fields = "\"row\":" + row + ",\"pad\":\"" + "x".repeat(500) + "\"}\n";
+              withIds.write("{\"id\":" + row + "," + fields);
+              withoutIds.write("{" + fields);
+              if (row == count / 2) leader.kill();
+            }
+          }
+          assertEquals(0, given.waitFor(), Files.readString(directory.resolve("given.err")));
+          assertEquals(
+              0, generated.waitFor(), Files.readString(directory.resolve("generated.err")));
+          leader.start();
+          cluster.awaitAllServing();
+          for (var name : List.of("given", "generated")) {
+            var collection = cluster.client().collection(name);
+            assertEquals(count, collection.count(Filter.all()));
+            readAll(
+                collection,
+                document -> {
+                  assertEquals(Long.valueOf(document.id()), document.get("row"));
+                  assertEquals(1, document.version(), document::toString);
+                });
+          }
+        });
   }
 
   private static Process startImport(Cluster cluster, Path directory, String name)

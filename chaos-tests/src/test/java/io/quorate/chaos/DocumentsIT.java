@@ -95,56 +95,53 @@ class DocumentsIT {
   @Timeout(value = 1, unit = TimeUnit.HOURS)
   void everyNodeFindsExactlyTheExistingDocuments() throws Exception {
     Cluster.named("documents")
-        .run(
-            cluster -> {
-              var documents = cluster.client().collection("documents");
-              documents.create(
-                  CollectionOptions.vectors(DIMENSION, DistanceMetric.EUCLIDEAN)
-                      .withIndexes("by")
-                      .withTextFields("text"));
-              var random = TestSeed.random("documents");
-              var writers = new Writer[THREADS];
-              try (var kills =
-                  RecurringFault.start(cluster, Duration.ofSeconds(1), killsAndFullSyncs())) {
-                // Keep importing documents until a leader has been killed, so that the import
-                // overlaps with a failover.
-                while (kills.injections() == 0) {
-                  upsertFiller(
-                      documents.withTimeout(Cluster.TIMEOUT), REIMPORTED_DOCUMENTS, random);
-                }
-                fill(documents.withTimeout(Cluster.TIMEOUT), random);
-                var targetKills = kills.injections() + KILLS;
-                for (var i = 0; i < THREADS; i++) {
-                  writers[i] = new Writer(documents, i, random.split());
-                  writers[i].start();
-                }
-                Await.until(
-                    "enough leader kills and searches have happened",
-                    Duration.ofSeconds(60L * KILLS),
-                    () ->
-                        Stream.of(writers).anyMatch(writer -> writer.failure != null)
-                            || (kills.injections() >= targetKills
-                                && found.get() >= MIN_SEARCHES
-                                && omitted.get() >= MIN_SEARCHES),
-                    () ->
-                        found + " found, " + omitted + " correctly omitted; " + cluster.describe());
-                stopped = true;
-                for (var writer : writers) {
-                  writer.join();
-                }
-                TestLog.line(
-                    "%d written documents found, %d deleted documents omitted, %d leader kills",
-                    found.get(), omitted.get(), kills.injections());
-              }
-              for (var writer : writers) {
-                writer.rethrow();
-              }
-              cluster.awaitAllServing();
-              cluster.awaitEqualDigests();
-              assertEqualResults(cluster, writers);
-              assertEqualRanks(cluster, random);
-              assertEqualRejections(cluster);
-            });
+        .run(cluster -> {
+          var documents = cluster.client().collection("documents");
+          documents.create(
+              CollectionOptions.vectors(DIMENSION, DistanceMetric.EUCLIDEAN)
+                  .withIndexes("by")
+                  .withTextFields("text"));
+          var random = TestSeed.random("documents");
+          var writers = new Writer[THREADS];
+          try (var kills =
+              RecurringFault.start(cluster, Duration.ofSeconds(1), killsAndFullSyncs())) {
+            // Keep importing documents until a leader has been killed, so that the import
+            // overlaps with a failover.
+            while (kills.injections() == 0) {
+              upsertFiller(documents.withTimeout(Cluster.TIMEOUT), REIMPORTED_DOCUMENTS, random);
+            }
+            fill(documents.withTimeout(Cluster.TIMEOUT), random);
+            var targetKills = kills.injections() + KILLS;
+            for (var i = 0; i < THREADS; i++) {
+              writers[i] = new Writer(documents, i, random.split());
+              writers[i].start();
+            }
+            Await.until(
+                "enough leader kills and searches have happened",
+                Duration.ofSeconds(60L * KILLS),
+                () ->
+                    Stream.of(writers).anyMatch(writer -> writer.failure != null)
+                        || (kills.injections() >= targetKills
+                            && found.get() >= MIN_SEARCHES
+                            && omitted.get() >= MIN_SEARCHES),
+                () -> found + " found, " + omitted + " correctly omitted; " + cluster.describe());
+            stopped = true;
+            for (var writer : writers) {
+              writer.join();
+            }
+            TestLog.line(
+                "%d written documents found, %d deleted documents omitted, %d leader kills",
+                found.get(), omitted.get(), kills.injections());
+          }
+          for (var writer : writers) {
+            writer.rethrow();
+          }
+          cluster.awaitAllServing();
+          cluster.awaitEqualDigests();
+          assertEqualResults(cluster, writers);
+          assertEqualRanks(cluster, random);
+          assertEqualRejections(cluster);
+        });
   }
 
   /**
@@ -180,54 +177,53 @@ class DocumentsIT {
         .set("raft.log_segment_size", "4MiB")
         .set("raft.log_retention_bytes", "8MiB")
         .set("state.flush_bytes", "1MiB")
-        .run(
-            cluster -> {
-              var documents = cluster.client().collection("documents");
-              documents.create(
-                  CollectionOptions.vectors(DIMENSION, DistanceMetric.EUCLIDEAN)
-                      .withTextFields("text"));
-              fill(documents, TestSeed.random("documents"));
-              for (var node : cluster.nodes()) {
-                for (var kind : List.of("vectors", "text")) {
-                  Await.until(
-                      node + " has committed its index in directory " + kind,
-                      Cluster.TIMEOUT,
-                      () -> hasCommit(node.group().resolve(kind)),
-                      cluster::describe);
-                }
-              }
-              try (var load = BackgroundWriters.start(cluster.client(), 4, 64 << 10)) {
-                Await.until(
-                    "the start of the log is purged",
-                    Cluster.TIMEOUT,
-                    () -> cluster.status(cluster.leader()).raft().logStartIndex() > 1,
-                    () -> load.ledger() + "; " + cluster.describe());
-              }
-              var wiped = cluster.followers().getFirst();
-              wiped.kill();
-              wiped.wipe();
-              wiped.start();
-              cluster.awaitAllServing();
-              for (var kind : List.of("vectors", "text")) {
-                Await.until(
-                    wiped + " has received the index for " + kind,
-                    Cluster.TIMEOUT,
-                    () -> wiped.log().contains("received the " + kind + " index"),
-                    () -> wiped.log().tail(20));
-              }
-              try (var directClient =
-                  QuorateClient.builder().endpoints(wiped.address()).discover(false).build()) {
-                var onWipedNode = directClient.collection("documents");
-                Await.until(
-                    wiped + " uses its index for searches",
-                    Cluster.TIMEOUT,
-                    () -> !onWipedNode.search(new float[DIMENSION], 10).exact(),
-                    () -> "searches still scan all vectors");
-                assertFalse(wiped.log().contains("rebuilding the "));
-                assertEquals(
-                    documents.search("word1", 10).hits(), onWipedNode.search("word1", 10).hits());
-              }
-            });
+        .run(cluster -> {
+          var documents = cluster.client().collection("documents");
+          documents.create(
+              CollectionOptions.vectors(DIMENSION, DistanceMetric.EUCLIDEAN)
+                  .withTextFields("text"));
+          fill(documents, TestSeed.random("documents"));
+          for (var node : cluster.nodes()) {
+            for (var kind : List.of("vectors", "text")) {
+              Await.until(
+                  node + " has committed its index in directory " + kind,
+                  Cluster.TIMEOUT,
+                  () -> hasCommit(node.group().resolve(kind)),
+                  cluster::describe);
+            }
+          }
+          try (var load = BackgroundWriters.start(cluster.client(), 4, 64 << 10)) {
+            Await.until(
+                "the start of the log is purged",
+                Cluster.TIMEOUT,
+                () -> cluster.status(cluster.leader()).raft().logStartIndex() > 1,
+                () -> load.ledger() + "; " + cluster.describe());
+          }
+          var wiped = cluster.followers().getFirst();
+          wiped.kill();
+          wiped.wipe();
+          wiped.start();
+          cluster.awaitAllServing();
+          for (var kind : List.of("vectors", "text")) {
+            Await.until(
+                wiped + " has received the index for " + kind,
+                Cluster.TIMEOUT,
+                () -> wiped.log().contains("received the " + kind + " index"),
+                () -> wiped.log().tail(20));
+          }
+          try (var directClient =
+              QuorateClient.builder().endpoints(wiped.address()).discover(false).build()) {
+            var onWipedNode = directClient.collection("documents");
+            Await.until(
+                wiped + " uses its index for searches",
+                Cluster.TIMEOUT,
+                () -> !onWipedNode.search(new float[DIMENSION], 10).exact(),
+                () -> "searches still scan all vectors");
+            assertFalse(wiped.log().contains("rebuilding the "));
+            assertEquals(
+                documents.search("word1", 10).hits(), onWipedNode.search("word1", 10).hits());
+          }
+        });
   }
 
   private static boolean hasCommit(Path indexes) throws IOException {
@@ -413,16 +409,15 @@ class DocumentsIT {
           QuorateClient.builder().endpoints(node.address()).discover(false).build()) {
         var rejections =
             badInput(directClient).map(call -> assertThrows(RuntimeException.class, call)).toList();
-        rejections.forEach(
-            each ->
-                assertTrue(
-                    // The client library throws IllegalArgumentException for input that it
-                    // rejects without asking a server.
-                    each instanceof IllegalArgumentException
-                        || each instanceof InvalidArgumentException
-                        || each instanceof TooLargeException
-                        || each instanceof NotFoundException,
-                    each::toString));
+        rejections.forEach(each ->
+            assertTrue(
+                // The client library throws IllegalArgumentException for input that it
+                // rejects without asking a server.
+                each instanceof IllegalArgumentException
+                    || each instanceof InvalidArgumentException
+                    || each instanceof TooLargeException
+                    || each instanceof NotFoundException,
+                each::toString));
         results.add(rejections.stream().map(Throwable::getMessage).toList());
       }
     }
@@ -444,10 +439,9 @@ class DocumentsIT {
             new float[] {Float.NaN, 1},
             new float[] {Float.POSITIVE_INFINITY, 1});
     return Stream.concat(
-        vectors.flatMap(
-            bad ->
-                Stream.<Executable>of(
-                    () -> cosine.insert("a", bad, Map.of()), () -> cosine.search(bad, 1))),
+        vectors.flatMap(bad ->
+            Stream.<Executable>of(
+                () -> cosine.insert("a", bad, Map.of()), () -> cosine.search(bad, 1))),
         Stream.<Executable>of(
             () -> client.collection("none").search(good, 1),
             () ->

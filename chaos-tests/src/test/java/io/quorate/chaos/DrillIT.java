@@ -197,12 +197,11 @@ class DrillIT {
     var byAnother = fault.get("new_leader").asBoolean();
     return history.operations().stream()
             .filter(operation -> operation.ok() && operation.mutates())
-            .filter(
-                operation ->
-                    byAnother
-                        ? operation.returnedAt() >= at
-                            && !fault.get("node").asText().equals(operation.details().node())
-                        : operation.invokedAt() >= at)
+            .filter(operation ->
+                byAnother
+                    ? operation.returnedAt() >= at
+                        && !fault.get("node").asText().equals(operation.details().node())
+                    : operation.invokedAt() >= at)
             .mapToLong(operation -> operation.returnedAt() - at)
             .min()
             .orElseThrow()

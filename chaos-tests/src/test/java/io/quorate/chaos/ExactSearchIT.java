@@ -75,48 +75,44 @@ class ExactSearchIT {
   void exactSearchMatchesTheLogAtTheAppliedIndex() throws Exception {
     Cluster.named("exact-search")
         .jvm(List.of("-XX:TieredStopAtLevel=" + TestScale.of(1, 4)))
-        .run(
-            cluster -> {
-              var random = TestSeed.random("exact-search");
-              var documents = cluster.client().collection("documents");
-              documents.create(CollectionOptions.vectors(DIMENSION, DistanceMetric.EUCLIDEAN));
-              for (var from = 0; from < DOCUMENTS; from += 500) {
-                upsert(documents, IntStream.range(from, from + 500), random);
+        .run(cluster -> {
+          var random = TestSeed.random("exact-search");
+          var documents = cluster.client().collection("documents");
+          documents.create(CollectionOptions.vectors(DIMENSION, DistanceMetric.EUCLIDEAN));
+          for (var from = 0; from < DOCUMENTS; from += 500) {
+            upsert(documents, IntStream.range(from, from + 500), random);
+          }
+          var nodes =
+              cluster.nodes().stream().map(node -> collectionAt(cluster, node.address())).toList();
+          cluster.awaitEqualDigests();
+          var responses = new ArrayList<Response>();
+          try (var threads = Executors.newFixedThreadPool(THREADS)) {
+            var searchers = new ArrayList<Future<List<Response>>>();
+            for (var i = 0; i < THREADS; i++) {
+              var threadRandom = random.split();
+              searchers.add(threads.submit(() -> runQueries(nodes, threadRandom)));
+            }
+            try {
+              while (!searchers.stream().allMatch(Future::isDone)) {
+                changes.incrementAndGet();
+                change(documents, random);
+                LockSupport.parkNanos(BETWEEN_WRITES.toNanos());
               }
-              var nodes =
-                  cluster.nodes().stream()
-                      .map(node -> collectionAt(cluster, node.address()))
-                      .toList();
-              cluster.awaitEqualDigests();
-              var responses = new ArrayList<Response>();
-              try (var threads = Executors.newFixedThreadPool(THREADS)) {
-                var searchers = new ArrayList<Future<List<Response>>>();
-                for (var i = 0; i < THREADS; i++) {
-                  var threadRandom = random.split();
-                  searchers.add(threads.submit(() -> runQueries(nodes, threadRandom)));
-                }
-                try {
-                  while (!searchers.stream().allMatch(Future::isDone)) {
-                    changes.incrementAndGet();
-                    change(documents, random);
-                    LockSupport.parkNanos(BETWEEN_WRITES.toNanos());
-                  }
-                } finally {
-                  // Mark all writes as done, so that the query threads exit even if a write has
-                  // failed.
-                  changes.set(CHANGES);
-                }
-                for (var searcher : searchers) {
-                  responses.addAll(searcher.get());
-                }
-              }
-              var indexes = responses.stream().map(Response::index).distinct().count();
-              assertTrue(indexes > 10, "too few writes happened during the searches");
-              compare(responses);
-              TestLog.line(
-                  "%d responses at %d log indexes all matched the model",
-                  responses.size(), indexes);
-            });
+            } finally {
+              // Mark all writes as done, so that the query threads exit even if a write has
+              // failed.
+              changes.set(CHANGES);
+            }
+            for (var searcher : searchers) {
+              responses.addAll(searcher.get());
+            }
+          }
+          var indexes = responses.stream().map(Response::index).distinct().count();
+          assertTrue(indexes > 10, "too few writes happened during the searches");
+          compare(responses);
+          TestLog.line(
+              "%d responses at %d log indexes all matched the model", responses.size(), indexes);
+        });
   }
 
   private static DocumentCollection collectionAt(Cluster cluster, String address) {

@@ -72,11 +72,10 @@ class FailedEntryIT {
       load.stop();
       load.verify(cluster);
       await()
-          .until(
-              () ->
-                  InProcessCli.run("backup", "verify", repository.toString(), "--index", "" + index)
-                          .code()
-                      == 0);
+          .until(() ->
+              InProcessCli.run("backup", "verify", repository.toString(), "--index", "" + index)
+                      .code()
+                  == 0);
     }
   }
 

@@ -39,11 +39,10 @@ class FalseAlarmIT {
       Cluster.named("false-alarm")
           .preset("lan")
           .site(network)
-          .run(
-              cluster -> {
-                blockOneFollower(cluster, network);
-                blockAllFollowers(cluster, network);
-              });
+          .run(cluster -> {
+            blockOneFollower(cluster, network);
+            blockAllFollowers(cluster, network);
+          });
     }
   }
 

@@ -47,12 +47,11 @@ class ForcedPromotionIT {
   void everyLostWriteIsSavedAndCanBeReplayed() throws Exception {
     Cluster.named("forced")
         .primary("async")
-        .run(
-            cluster -> {
-              for (var round = 1; round <= ROUNDS; round++) {
-                round(cluster, round);
-              }
-            });
+        .run(cluster -> {
+          for (var round = 1; round <= ROUNDS; round++) {
+            round(cluster, round);
+          }
+        });
   }
 
   private void round(Cluster cluster, int round) throws Exception {

@@ -64,23 +64,22 @@ class FullDiskIT {
   void nodeThatCannotWriteANewTermKeepsItsOldOne() throws Exception {
     Cluster.named("unwritten-term")
         .allowErrors(DISK_FULL_ERRORS)
-        .run(
-            cluster -> {
-              var leader = cluster.leader();
-              var followers = cluster.nodes().stream().filter(node -> node != leader).toList();
-              var full = followers.getFirst();
-              Shell.run("prlimit", "--pid", Long.toString(full.pid()), "--fsize=0");
-              var admin = cluster.client().admin();
-              admin.transferLeadership(followers.getLast().name(), Cluster.TIMEOUT);
-              Await.until(
-                  full + " has failed to write",
-                  Cluster.TIMEOUT,
-                  () -> cluster.status(full).state() != NodeStatus.State.RUNNING,
-                  cluster::describe);
-              full.kill();
-              full.start();
-              cluster.awaitAllServing();
-            });
+        .run(cluster -> {
+          var leader = cluster.leader();
+          var followers = cluster.nodes().stream().filter(node -> node != leader).toList();
+          var full = followers.getFirst();
+          Shell.run("prlimit", "--pid", Long.toString(full.pid()), "--fsize=0");
+          var admin = cluster.client().admin();
+          admin.transferLeadership(followers.getLast().name(), Cluster.TIMEOUT);
+          Await.until(
+              full + " has failed to write",
+              Cluster.TIMEOUT,
+              () -> cluster.status(full).state() != NodeStatus.State.RUNNING,
+              cluster::describe);
+          full.kill();
+          full.start();
+          cluster.awaitAllServing();
+        });
   }
 
   /** All nodes store the same data, so their disks fill up at the same time. */

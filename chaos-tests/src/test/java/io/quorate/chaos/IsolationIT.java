@@ -167,9 +167,8 @@ class IsolationIT {
 
       queries.forEach(query -> query.cancel(true));
       await()
-          .until(
-              () ->
-                  leader.httpGet("/metrics").matches("(?s).*\nquorate_reads_large\\S* 0\\.0\n.*"));
+          .until(() ->
+              leader.httpGet("/metrics").matches("(?s).*\nquorate_reads_large\\S* 0\\.0\n.*"));
     }
   }
 

@@ -40,17 +40,16 @@ class LargeTransferIT {
         .set("raft.log_retention_bytes", "8MiB")
         .set("state.flush_bytes", "1MiB")
         .set("snapshot.rate_bytes_per_second", "4MiB")
-        .run(
-            cluster -> {
-              write(cluster, 48 << 20);
-              var added = cluster.node(4);
-              added.start();
-              added.awaitLogged("fetching snapshot", TIMEOUT);
-              write(cluster, 32 << 20);
-              cluster.awaitAllServing(TIMEOUT);
-              cluster.awaitEqualDigests();
-              assertEquals(1, cluster.status(added).traffic().fullSyncs());
-            });
+        .run(cluster -> {
+          write(cluster, 48 << 20);
+          var added = cluster.node(4);
+          added.start();
+          added.awaitLogged("fetching snapshot", TIMEOUT);
+          write(cluster, 32 << 20);
+          cluster.awaitAllServing(TIMEOUT);
+          cluster.awaitEqualDigests();
+          assertEquals(1, cluster.status(added).traffic().fullSyncs());
+        });
   }
 
   private static void write(Cluster cluster, int bytes) {

@@ -100,18 +100,17 @@ class LargestRequestsIT {
     Cluster.named("largest-" + name)
         .nodes(1)
         .heap("256m")
-        .run(
-            started -> {
-              cluster = started;
-              node = started.leader();
-              for (int i = 0; i < CLIENTS; i++) {
-                channels.add(
-                    Grpc.newChannelBuilder(node.address(), InsecureChannelCredentials.create())
-                        .maxInboundMessageSize(16 << 20)
-                        .build());
-              }
-              steps.run();
-            });
+        .run(started -> {
+          cluster = started;
+          node = started.leader();
+          for (int i = 0; i < CLIENTS; i++) {
+            channels.add(
+                Grpc.newChannelBuilder(node.address(), InsecureChannelCredentials.create())
+                    .maxInboundMessageSize(16 << 20)
+                    .build());
+          }
+          steps.run();
+        });
   }
 
   @Test
@@ -211,11 +210,10 @@ class LargestRequestsIT {
           grpc(
               "get of dense documents",
               OK,
-              read(
-                  read ->
-                      read.getGetDocumentsBuilder()
-                          .setCollection("c")
-                          .addAllIds(List.of(id(2), id(3), id(4)))));
+              read(read ->
+                  read.getGetDocumentsBuilder()
+                      .setCollection("c")
+                      .addAllIds(List.of(id(2), id(3), id(4)))));
           grpc(
               "query of dense documents",
               OK,
@@ -238,12 +236,11 @@ class LargestRequestsIT {
           grpc(
               "full-text search",
               OK,
-              read(
-                  read ->
-                      read.getSearchDocumentsBuilder()
-                          .setCollection("c")
-                          .setText("abc")
-                          .setLimit(1000)));
+              read(read ->
+                  read.getSearchDocumentsBuilder()
+                      .setCollection("c")
+                      .setText("abc")
+                      .setLimit(1000)));
           var escaped = Fields.newBuilder();
           escaped
               .addFieldsBuilder()
@@ -323,36 +320,32 @@ class LargestRequestsIT {
           grpc(
               "sort of large values",
               OK,
-              read(
-                  read ->
-                      read.getGetRangeBuilder()
-                          .setEnd(longKey(30))
-                          .setOrder(GetRange.Order.VALUE)
-                          .setDescending(true)
-                          .setLimit(3)));
+              read(read ->
+                  read.getGetRangeBuilder()
+                      .setEnd(longKey(30))
+                      .setOrder(GetRange.Order.VALUE)
+                      .setDescending(true)
+                      .setLimit(3)));
           grpc("largest range", OK, read(read -> read.getGetRangeBuilder().setLimit(14)));
           grpc("get", OK, read(read -> read.getGetBuilder().setKey(longKey(1))));
           grpc(
               "multi-get of 4 MB of keys",
               OK,
-              read(
-                  read ->
-                      IntStream.range(97, 1097)
-                          .forEach(i -> read.getMultiGetBuilder().addKeys(longKey(i)))));
+              read(read ->
+                  IntStream.range(97, 1097)
+                      .forEach(i -> read.getMultiGetBuilder().addKeys(longKey(i)))));
           grpc(
               "multi-get of large values",
               "RESULT_TOO_LARGE",
-              read(
-                  read ->
-                      IntStream.range(0, 100)
-                          .forEach(i -> read.getMultiGetBuilder().addKeys(longKey(i)))));
+              read(read ->
+                  IntStream.range(0, 100)
+                      .forEach(i -> read.getMultiGetBuilder().addKeys(longKey(i)))));
           var frame = ClientFrame.newBuilder();
           IntStream.range(0, 512)
-              .forEach(
-                  i ->
-                      frame.addRequests(
-                          read(read -> read.getGetBuilder().setKey(longKey(i % 64))).toBuilder()
-                              .setId(i)));
+              .forEach(i ->
+                  frame.addRequests(
+                      read(read -> read.getGetBuilder().setKey(longKey(i % 64))).toBuilder()
+                          .setId(i)));
           run(
               "frame of 512 gets",
               Set.of(OK, "OVERLOADED"),

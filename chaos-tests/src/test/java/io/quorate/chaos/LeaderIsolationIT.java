@@ -178,11 +178,10 @@ class LeaderIsolationIT {
   void tentativePutsAreCommittedFirstAndNoneIsAcknowledgedAfterward() {
     var replicating = new AtomicBoolean(true);
     var stall =
-        RaftFilter.accepting(
-            request ->
-                replicating.get()
-                    || !(request instanceof AppendEntriesRequestProto append)
-                    || append.getEntriesCount() == 0);
+        RaftFilter.accepting(request ->
+            replicating.get()
+                || !(request instanceof AppendEntriesRequestProto append)
+                || append.getEntriesCount() == 0);
     var cluster =
         clusters.start(
             cluster("isolate-async")

@@ -67,28 +67,27 @@ class LeadershipTransferIT {
   void aNodeThatHasJustRestartedIsTheLastChoice() throws Exception {
     Cluster.named("transfer-successor")
         .inProcess()
-        .run(
-            cluster -> {
-              var leader = cluster.leader();
-              var followers = cluster.followers();
-              // Each follower gets a turn, so the order of their IDs cannot explain the result.
-              for (var order : List.of(followers, followers.reversed())) {
-                order.getFirst().terminate();
-                order.getFirst().start();
-                cluster.awaitAllServing();
-                // The others may reconnect to the node a moment after it has become ready.
-                var successors =
-                    await()
-                        .until(
-                            () -> cluster.client().admin().status().successors(),
-                            names -> names.size() == 2);
-                assertEquals(List.of(order.getLast().name(), order.getFirst().name()), successors);
-              }
-              leader.terminate();
-              cluster.awaitOtherLeader(leader);
-              assertEquals(followers.getFirst(), cluster.leader());
-              leader.start();
-              cluster.awaitAllServing();
-            });
+        .run(cluster -> {
+          var leader = cluster.leader();
+          var followers = cluster.followers();
+          // Each follower gets a turn, so the order of their IDs cannot explain the result.
+          for (var order : List.of(followers, followers.reversed())) {
+            order.getFirst().terminate();
+            order.getFirst().start();
+            cluster.awaitAllServing();
+            // The others may reconnect to the node a moment after it has become ready.
+            var successors =
+                await()
+                    .until(
+                        () -> cluster.client().admin().status().successors(),
+                        names -> names.size() == 2);
+            assertEquals(List.of(order.getLast().name(), order.getFirst().name()), successors);
+          }
+          leader.terminate();
+          cluster.awaitOtherLeader(leader);
+          assertEquals(followers.getFirst(), cluster.leader());
+          leader.start();
+          cluster.awaitAllServing();
+        });
   }
 }

@@ -113,16 +113,15 @@ class LockHandoverIT {
         .leases()
         .async()
         .grant(TTL)
-        .thenCompose(
-            lease ->
-                holder
-                    .kv()
-                    .async()
-                    .put(
-                        lock,
-                        Bytes.utf8("holder"),
-                        PutOptions.defaults().ifAbsent().withLeaseId(lease.id()))
-                    .thenApply(put -> lease));
+        .thenCompose(lease ->
+            holder
+                .kv()
+                .async()
+                .put(
+                    lock,
+                    Bytes.utf8("holder"),
+                    PutOptions.defaults().ifAbsent().withLeaseId(lease.id()))
+                .thenApply(put -> lease));
   }
 
   private static void replaceLeader(Cluster cluster, ClusterNode formerLeader) {

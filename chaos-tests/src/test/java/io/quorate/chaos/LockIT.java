@@ -68,13 +68,12 @@ class LockIT {
     Cluster.named("locks-loss")
         .inProcess()
         .primary("async")
-        .run(
-            cluster -> {
-              try (var contenders = new LockContenders(cluster, "lock", () -> 0)) {
-                inject(cluster, contenders, List.of(this::forcePromotion, this::restore));
-                assertFenced(contenders.tokens());
-              }
-            });
+        .run(cluster -> {
+          try (var contenders = new LockContenders(cluster, "lock", () -> 0)) {
+            inject(cluster, contenders, List.of(this::forcePromotion, this::restore));
+            assertFenced(contenders.tokens());
+          }
+        });
   }
 
   private void checkExclusiveAndFair(Cluster cluster, List<Fault> faults) throws Exception {

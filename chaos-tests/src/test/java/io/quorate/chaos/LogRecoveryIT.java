@@ -36,72 +36,69 @@ class LogRecoveryIT {
   void nodeWithALogHoleDoesNotVoteForACandidateThatLacksTheEntries() throws Exception {
     Cluster.named("log-hole-vote")
         .inProcess()
-        .run(
-            cluster -> {
-              var leader = cluster.leader();
-              var damaged = cluster.followers().getFirst();
-              var lagging = cluster.followers().getLast();
-              var id = cluster.status(damaged).id();
-              lagging.kill();
-              write(cluster, "majority");
-              leader.kill();
-              damaged.kill();
-              var file =
-                  FileCorruption.zeroSector(damaged.group().resolve("current"), OPEN_SEGMENT);
+        .run(cluster -> {
+          var leader = cluster.leader();
+          var damaged = cluster.followers().getFirst();
+          var lagging = cluster.followers().getLast();
+          var id = cluster.status(damaged).id();
+          lagging.kill();
+          write(cluster, "majority");
+          leader.kill();
+          damaged.kill();
+          var file = FileCorruption.zeroSector(damaged.group().resolve("current"), OPEN_SEGMENT);
 
-              damaged.start();
-              lagging.start();
-              awaitRecovering(damaged, file);
-              cluster.status(lagging);
-              Await.during(
-                  "no leader is elected",
-                  Duration.ofSeconds(5),
-                  () -> cluster.readyLeader().isEmpty(),
-                  cluster::describe);
+          damaged.start();
+          lagging.start();
+          awaitRecovering(damaged, file);
+          cluster.status(lagging);
+          Await.during(
+              "no leader is elected",
+              Duration.ofSeconds(5),
+              () -> cluster.readyLeader().isEmpty(),
+              cluster::describe);
 
-              leader.start();
-              cluster.awaitAllServing();
-              assertAllKeys(cluster);
-              assertEquals(id, cluster.status(damaged).id());
-            });
+          leader.start();
+          cluster.awaitAllServing();
+          assertAllKeys(cluster);
+          assertEquals(id, cluster.status(damaged).id());
+        });
   }
 
   @Test
   void nodeWhoseStateCoversItsLogHoleLeadsAFollowerThatNeedsASnapshot() throws Exception {
     Cluster.named("log-hole-covered")
         .inProcess()
-        .run(
-            cluster -> {
-              var leader = cluster.leader();
-              var damaged = cluster.followers().getFirst();
-              var lagging = cluster.followers().getLast();
-              var log = damaged.group().resolve("current");
-              lagging.kill();
-              write(cluster, "majority");
-              Await.until(
-                  damaged + " is cut off with no unapplied entry",
-                  Cluster.TIMEOUT,
-                  () -> {
-                    cluster.network().link(leader.name(), damaged.name()).drop();
-                    var applied = damaged.status().raft().appliedIndex();
-                    var sent = OfflineLogEditor.end(leader.group().resolve("current")).index();
-                    if (applied < sent) cluster.network().heal();
-                    return applied >= sent;
-                  },
-                  cluster::describe);
-              leader.kill();
-              // A shutdown flushes the state, so the node will discard its log and lose nothing.
-              damaged.terminate();
-              FileCorruption.zeroSector(log, OPEN_SEGMENT);
-              cluster.network().heal();
+        .run(cluster -> {
+          var leader = cluster.leader();
+          var damaged = cluster.followers().getFirst();
+          var lagging = cluster.followers().getLast();
+          var log = damaged.group().resolve("current");
+          lagging.kill();
+          write(cluster, "majority");
+          Await.until(
+              damaged + " is cut off with no unapplied entry",
+              Cluster.TIMEOUT,
+              () -> {
+                cluster.network().link(leader.name(), damaged.name()).drop();
+                var applied = damaged.status().raft().appliedIndex();
+                var sent = OfflineLogEditor.end(leader.group().resolve("current")).index();
+                if (applied < sent) cluster.network().heal();
+                return applied >= sent;
+              },
+              cluster::describe);
+          leader.kill();
+          // A shutdown flushes the state, so the node will discard its log and lose nothing.
+          damaged.terminate();
+          FileCorruption.zeroSector(log, OPEN_SEGMENT);
+          cluster.network().heal();
 
-              damaged.start();
-              lagging.start();
-              assertEquals(damaged, cluster.leader());
-              assertAllKeys(cluster);
-              leader.start();
-              cluster.awaitAllServing();
-            });
+          damaged.start();
+          lagging.start();
+          assertEquals(damaged, cluster.leader());
+          assertAllKeys(cluster);
+          leader.start();
+          cluster.awaitAllServing();
+        });
   }
 
   @Test
@@ -115,13 +112,12 @@ class LogRecoveryIT {
     Cluster.named("log-hole-single")
         .nodes(1)
         .allowErrors("the Raft metadata of this node is damaged")
-        .run(
-            cluster -> {
-              damageAllAndRecover(cluster);
-              damageAndRewriteMetadata(cluster.node(1));
-              cluster.awaitWritable(Cluster.TIMEOUT);
-              assertTrue(cluster.client().kv().get("key-0").found());
-            });
+        .run(cluster -> {
+          damageAllAndRecover(cluster);
+          damageAndRewriteMetadata(cluster.node(1));
+          cluster.awaitWritable(Cluster.TIMEOUT);
+          assertTrue(cluster.client().kv().get("key-0").found());
+        });
   }
 
   @Test
@@ -185,69 +181,66 @@ class LogRecoveryIT {
   void replicaAndPrimaryRecoverFromALogHoleAutomatically() throws Exception {
     Cluster.named("log-hole-primary")
         .primary("semi-sync")
-        .run(
-            cluster -> {
-              write(cluster, "all");
-              for (var node : List.of(cluster.node(2), cluster.node(1))) {
-                node.kill();
-                FileCorruption.zeroSector(node.group().resolve("current"), OPEN_SEGMENT);
-                node.start();
-                cluster.awaitAllServing();
-                cluster.awaitEqualDigests();
-              }
-              assertAllKeys(cluster);
-              assertEquals(cluster.node(1), cluster.leader());
-            });
+        .run(cluster -> {
+          write(cluster, "all");
+          for (var node : List.of(cluster.node(2), cluster.node(1))) {
+            node.kill();
+            FileCorruption.zeroSector(node.group().resolve("current"), OPEN_SEGMENT);
+            node.start();
+            cluster.awaitAllServing();
+            cluster.awaitEqualDigests();
+          }
+          assertAllKeys(cluster);
+          assertEquals(cluster.node(1), cluster.leader());
+        });
   }
 
   @Test
   @Tag(Tier.STORAGE)
   void nodesStartAfterALostSegmentRename() throws Exception {
     Cluster.named("lost-rename")
-        .run(
-            cluster -> {
-              rollSegment(cluster);
-              write(cluster, "all");
-              cluster.nodes().forEach(ClusterNode::kill);
-              for (var node : cluster.nodes()) {
-                var first = firstSegment(node);
-                Files.move(first, first.resolveSibling("log_inprogress_0"));
-                node.start();
-              }
-              Await.until(
-                  "a leader is elected",
-                  Duration.ofSeconds(25),
-                  () -> cluster.readyLeader().isPresent(),
-                  cluster::describe);
-              assertAllKeys(cluster);
-            });
+        .run(cluster -> {
+          rollSegment(cluster);
+          write(cluster, "all");
+          cluster.nodes().forEach(ClusterNode::kill);
+          for (var node : cluster.nodes()) {
+            var first = firstSegment(node);
+            Files.move(first, first.resolveSibling("log_inprogress_0"));
+            node.start();
+          }
+          Await.until(
+              "a leader is elected",
+              Duration.ofSeconds(25),
+              () -> cluster.readyLeader().isPresent(),
+              cluster::describe);
+          assertAllKeys(cluster);
+        });
   }
 
   @Test
   @Tag(Tier.STORAGE)
   void nodeWithDeletedStateReplicatesAgainAfterAFullSync() throws Exception {
     Cluster.named("state-deleted")
-        .run(
-            cluster -> {
-              rollSegment(cluster);
-              write(cluster, "all");
-              var node = cluster.followers().getFirst();
-              node.kill();
-              // Delete the oldest log segment to simulate a purge of the Raft log.
-              Files.delete(firstSegment(node));
-              node.wipeState();
-              write(cluster, "majority");
+        .run(cluster -> {
+          rollSegment(cluster);
+          write(cluster, "all");
+          var node = cluster.followers().getFirst();
+          node.kill();
+          // Delete the oldest log segment to simulate a purge of the Raft log.
+          Files.delete(firstSegment(node));
+          node.wipeState();
+          write(cluster, "majority");
 
-              node.start();
-              node.awaitLogged("full sync done", Cluster.TIMEOUT);
-              cluster.status(node);
-              cluster
-                  .client()
-                  .kv()
-                  .withWriteConcern(WriteConcern.parse("all"))
-                  .withTimeout(Duration.ofSeconds(10))
-                  .put("after", "the full sync");
-            });
+          node.start();
+          node.awaitLogged("full sync done", Cluster.TIMEOUT);
+          cluster.status(node);
+          cluster
+              .client()
+              .kv()
+              .withWriteConcern(WriteConcern.parse("all"))
+              .withTimeout(Duration.ofSeconds(10))
+              .put("after", "the full sync");
+        });
   }
 
   private static void rollSegment(Cluster cluster) {

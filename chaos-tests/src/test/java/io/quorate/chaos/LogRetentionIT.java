@@ -46,15 +46,13 @@ class LogRetentionIT {
     cluster.nodes().stream()
         .filter(ClusterNode::isUp)
         .map(cluster::status)
-        .forEach(
-            node -> {
-              assertTrue(
-                  node.raft().logBytes() > SPARED_BYTES * 5L / 4,
-                  () -> "too little log retained: " + node);
-              assertTrue(
-                  node.raft().logStartIndex() <= needed,
-                  () -> "needed entries were purged: " + node);
-            });
+        .forEach(node -> {
+          assertTrue(
+              node.raft().logBytes() > SPARED_BYTES * 5L / 4,
+              () -> "too little log retained: " + node);
+          assertTrue(
+              node.raft().logStartIndex() <= needed, () -> "needed entries were purged: " + node);
+        });
     offline.start();
     cluster.awaitEqualDigests();
     assertEquals(0, cluster.status(offline).traffic().fullSyncs());

@@ -45,42 +45,41 @@ class LostMajorityIT {
         // it loses its followers.
         .set("raft.election_timeout_min", "3s")
         .set("raft.election_timeout_max", "4s")
-        .run(
-            cluster -> {
-              var survivor = cluster.leader();
-              var majority = cluster.followers();
-              endpoint = survivor.address();
-              leavePendingWrite(cluster, survivor, majority);
-              writeWithoutTheSurvivor(cluster, majority);
-              survivor.start();
-              plan();
-              quorate("recover", "quorum").expect(5);
-              var recovery = json("recover", "quorum", "--accept-loss");
-              assertTrue(recovery.get("done").asBoolean());
-              assertTrue(
-                  recovery
-                      .get("message")
-                      .asText()
-                      .endsWith("Voters after the recovery: " + survivor.name()),
-                  recovery::toString);
-              assertEquals("never acknowledged", value("pending"));
-              quorate("kv", "put", "taken", "newer").expect(0);
-              var verification = quorate("status", "--check", "-o", "json").expect(3).json();
-              assertTrue(verification.get("writable").asBoolean(), verification::toString);
-              var missing =
-                  verification
-                      .get("nodes")
-                      .valueStream()
-                      .filter(node -> !node.get("reachable").asBoolean());
-              assertEquals(2, missing.count(), verification::toString);
+        .run(cluster -> {
+          var survivor = cluster.leader();
+          var majority = cluster.followers();
+          endpoint = survivor.address();
+          leavePendingWrite(cluster, survivor, majority);
+          writeWithoutTheSurvivor(cluster, majority);
+          survivor.start();
+          plan();
+          quorate("recover", "quorum").expect(5);
+          var recovery = json("recover", "quorum", "--accept-loss");
+          assertTrue(recovery.get("done").asBoolean());
+          assertTrue(
+              recovery
+                  .get("message")
+                  .asText()
+                  .endsWith("Voters after the recovery: " + survivor.name()),
+              recovery::toString);
+          assertEquals("never acknowledged", value("pending"));
+          quorate("kv", "put", "taken", "newer").expect(0);
+          var verification = quorate("status", "--check", "-o", "json").expect(3).json();
+          assertTrue(verification.get("writable").asBoolean(), verification::toString);
+          var missing =
+              verification
+                  .get("nodes")
+                  .valueStream()
+                  .filter(node -> !node.get("reachable").asBoolean());
+          assertEquals(2, missing.count(), verification::toString);
 
-              majority.forEach(ClusterNode::start);
-              cluster.recreateClient().awaitAllServing();
-              awaitDone("status", "--check").expect(0);
-              list();
-              show();
-              replay();
-            });
+          majority.forEach(ClusterNode::start);
+          cluster.recreateClient().awaitAllServing();
+          awaitDone("status", "--check").expect(0);
+          list();
+          show();
+          replay();
+        });
   }
 
   private static void leavePendingWrite(

@@ -66,26 +66,25 @@ class ManyCollectionsIT {
         .productionJvm()
         .set("memory.budget", scale.budget)
         .site(_ -> new NodePlacement.Location("127.0.0.1", PortAllocator.block(), prefix))
-        .run(
-            cluster -> {
-              forEach(scale, i -> tenant(cluster, i).create(OPTIONS));
-              for (int round = 0; round < DOCUMENTS; round++) {
-                int id = round;
-                forEach(
-                    scale,
-                    i -> tenant(cluster, i).upsert(document(id, i < scale.indexed ? 4_000 : 800)));
-              }
-              TestLog.line("wrote %d collections", scale.collections);
-              searchAll(cluster, scale);
-              indexesANewLargeCollection(tenant(cluster, 0));
+        .run(cluster -> {
+          forEach(scale, i -> tenant(cluster, i).create(OPTIONS));
+          for (int round = 0; round < DOCUMENTS; round++) {
+            int id = round;
+            forEach(
+                scale,
+                i -> tenant(cluster, i).upsert(document(id, i < scale.indexed ? 4_000 : 800)));
+          }
+          TestLog.line("wrote %d collections", scale.collections);
+          searchAll(cluster, scale);
+          indexesANewLargeCollection(tenant(cluster, 0));
 
-              cluster.stop("n1");
-              cluster.start("n1");
-              TestLog.line("restarted");
-              searchAll(cluster, scale);
-              assertEquals(scale.collections, cluster.client().collections().size());
-              assertFalse(cluster.node(1).log().contains("rebuilding the"));
-            });
+          cluster.stop("n1");
+          cluster.start("n1");
+          TestLog.line("restarted");
+          searchAll(cluster, scale);
+          assertEquals(scale.collections, cluster.client().collections().size());
+          assertFalse(cluster.node(1).log().contains("rebuilding the"));
+        });
   }
 
   private static void indexesANewLargeCollection(DocumentCollection large) {

@@ -52,12 +52,11 @@ class MemoryLimitIT {
   private ClusterBuilder limitedTo(int mebibytes) {
     return Cluster.named("memory-" + mebibytes)
         .productionJvm()
-        .site(
-            _ -> {
-              groups.add(new MemoryCgroup((long) mebibytes << 20));
-              return new NodePlacement.Location(
-                  "127.0.0.1", PortAllocator.block(), groups.getLast().commandPrefix());
-            });
+        .site(_ -> {
+          groups.add(new MemoryCgroup((long) mebibytes << 20));
+          return new NodePlacement.Location(
+              "127.0.0.1", PortAllocator.block(), groups.getLast().commandPrefix());
+        });
   }
 
   @Test

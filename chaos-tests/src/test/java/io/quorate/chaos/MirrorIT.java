@@ -39,36 +39,35 @@ class MirrorIT {
         .primary("semi-sync")
         .mirror("m1", "n1")
         .mirror("m2", "m1")
-        .run(
-            cluster -> {
-              cluster.start("m1", "m2");
-              var middle = cluster.node("m1");
-              var leaf = cluster.node("m2");
-              try (var client = cluster.clientBuilder().build();
-                  var reader = new FreshnessCheck(client.kv(), leaf)) {
-                try (var load = BackgroundWriters.start(cluster.client(), 2, 256)) {
-                  load.awaitAcknowledged(200);
-                  reader.awaitReads();
-                  assertEquals("m1", mirror(leaf).getUpstream());
+        .run(cluster -> {
+          cluster.start("m1", "m2");
+          var middle = cluster.node("m1");
+          var leaf = cluster.node("m2");
+          try (var client = cluster.clientBuilder().build();
+              var reader = new FreshnessCheck(client.kv(), leaf)) {
+            try (var load = BackgroundWriters.start(cluster.client(), 2, 256)) {
+              load.awaitAcknowledged(200);
+              reader.awaitReads();
+              assertEquals("m1", mirror(leaf).getUpstream());
 
-                  middle.kill();
-                  reader.awaitReads();
-                  middle.start();
-                  awaitUpstream(cluster, leaf, "m1");
+              middle.kill();
+              reader.awaitReads();
+              middle.start();
+              awaitUpstream(cluster, leaf, "m1");
 
-                  cluster.node("n1").kill();
-                  cluster.client().replication().promote("n2");
-                  reader.awaitReads();
-                  cluster.node("n1").start();
-                  cluster.awaitAllServing();
-                  load.stop();
-                  reader.whilePaused(() -> load.verify(cluster));
-                  assertEquals(
-                      1, mirror(leaf).getFullSyncs(), "only the first sync should be a full one");
-                }
-                restoreInPlace(cluster, backups, reader);
-              }
-            });
+              cluster.node("n1").kill();
+              cluster.client().replication().promote("n2");
+              reader.awaitReads();
+              cluster.node("n1").start();
+              cluster.awaitAllServing();
+              load.stop();
+              reader.whilePaused(() -> load.verify(cluster));
+              assertEquals(
+                  1, mirror(leaf).getFullSyncs(), "only the first sync should be a full one");
+            }
+            restoreInPlace(cluster, backups, reader);
+          }
+        });
   }
 
   private static void restoreInPlace(Cluster cluster, Path backups, FreshnessCheck reader) {
@@ -102,39 +101,38 @@ class MirrorIT {
         .mirror("m1", "n1")
         .mirror("m2", "m1")
         .mirror("m3", "m2")
-        .run(
-            cluster -> {
-              cluster.start("m1", "m2", "m3");
-              var leaf = cluster.node("m3");
-              var bound = Duration.ofSeconds(2);
-              cluster.client().kv().put("key", "value");
-              assertEquals("value", awaitRead(cluster, leaf, "key"));
-              assertEquals(Optional.of("value"), leaf.direct().get("key", bound, TIMEOUT).value());
+        .run(cluster -> {
+          cluster.start("m1", "m2", "m3");
+          var leaf = cluster.node("m3");
+          var bound = Duration.ofSeconds(2);
+          cluster.client().kv().put("key", "value");
+          assertEquals("value", awaitRead(cluster, leaf, "key"));
+          assertEquals(Optional.of("value"), leaf.direct().get("key", bound, TIMEOUT).value());
 
-              var beforeKill = Stopwatch.createStarted();
-              cluster.node("n1").kill();
-              var afterKill = Stopwatch.createStarted();
-              Await.during(
-                  "the leaf's staleness is the time since the root died",
-                  bound.multipliedBy(2),
-                  () -> {
-                    var atLeast = afterKill.elapsed().toMillis();
-                    var staleness = mirror(leaf).getStalenessMs();
-                    return staleness >= atLeast
-                        && staleness <= beforeKill.elapsed().plus(bound).toMillis();
-                  },
-                  () -> mirror(leaf) + " after " + afterKill);
-              var refused =
-                  assertThrows(
-                      StatusRuntimeException.class, () -> leaf.direct().get("key", bound, TIMEOUT));
-              assertTrue(refused.toString().contains("STALENESS_NOT_MET"), refused::toString);
-              assertEquals(
-                  Optional.of("value"),
-                  leaf.direct().get("key", Consistency.EVENTUAL, TIMEOUT).value());
+          var beforeKill = Stopwatch.createStarted();
+          cluster.node("n1").kill();
+          var afterKill = Stopwatch.createStarted();
+          Await.during(
+              "the leaf's staleness is the time since the root died",
+              bound.multipliedBy(2),
+              () -> {
+                var atLeast = afterKill.elapsed().toMillis();
+                var staleness = mirror(leaf).getStalenessMs();
+                return staleness >= atLeast
+                    && staleness <= beforeKill.elapsed().plus(bound).toMillis();
+              },
+              () -> mirror(leaf) + " after " + afterKill);
+          var refused =
+              assertThrows(
+                  StatusRuntimeException.class, () -> leaf.direct().get("key", bound, TIMEOUT));
+          assertTrue(refused.toString().contains("STALENESS_NOT_MET"), refused::toString);
+          assertEquals(
+              Optional.of("value"),
+              leaf.direct().get("key", Consistency.EVENTUAL, TIMEOUT).value());
 
-              cluster.node("n1").start();
-              assertEquals("value", awaitRead(cluster, leaf, "key"));
-            });
+          cluster.node("n1").start();
+          assertEquals("value", awaitRead(cluster, leaf, "key"));
+        });
   }
 
   @Test
@@ -146,22 +144,21 @@ class MirrorIT {
             .mirror("hub", "n1")
             .set("mirror.fallback", "false");
     List.of("a", "b", "c", "d").forEach(leaf -> builder.mirror(leaf, "hub"));
-    builder.run(
-        cluster -> {
-          var relay = new TcpRelay(cluster.node("n1").port());
-          cluster.onClose(relay::close);
-          cluster.node("hub").start("mirror.upstreams=" + relay.address());
-          cluster.start("a");
-          var one = bytesForWrites(cluster, relay);
-          cluster.start("b", "c", "d");
-          var four = bytesForWrites(cluster, relay);
-          TestLog.line("the primary sent %d bytes with one leaf and %d with four", one, four);
-          assertTrue(Math.abs(four - one) <= one / 10);
-          assertEquals(1, mirror(cluster.node("hub")).getFullSyncs());
-          cluster.mirrors().stream()
-              .skip(1)
-              .forEach(leaf -> assertEquals("hub", mirror(leaf).getUpstream()));
-        });
+    builder.run(cluster -> {
+      var relay = new TcpRelay(cluster.node("n1").port());
+      cluster.onClose(relay::close);
+      cluster.node("hub").start("mirror.upstreams=" + relay.address());
+      cluster.start("a");
+      var one = bytesForWrites(cluster, relay);
+      cluster.start("b", "c", "d");
+      var four = bytesForWrites(cluster, relay);
+      TestLog.line("the primary sent %d bytes with one leaf and %d with four", one, four);
+      assertTrue(Math.abs(four - one) <= one / 10);
+      assertEquals(1, mirror(cluster.node("hub")).getFullSyncs());
+      cluster.mirrors().stream()
+          .skip(1)
+          .forEach(leaf -> assertEquals("hub", mirror(leaf).getUpstream()));
+    });
   }
 
   private static long bytesForWrites(Cluster cluster, TcpRelay relay) {

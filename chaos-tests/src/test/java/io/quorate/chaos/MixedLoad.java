@@ -72,16 +72,15 @@ final class MixedLoad implements AutoCloseable {
     for (var i = 0; i < count; i++) {
       var random = new Random(workers.size());
       workers.add(
-          threads.submit(
-              () -> {
-                while (!stopped) {
-                  try {
-                    step.accept(random);
-                  } catch (QuorateException e) {
-                    if (failures.incrementAndGet() <= 10) TestLog.line("request failed: %s", e);
-                  }
-                }
-              }));
+          threads.submit(() -> {
+            while (!stopped) {
+              try {
+                step.accept(random);
+              } catch (QuorateException e) {
+                if (failures.incrementAndGet() <= 10) TestLog.line("request failed: %s", e);
+              }
+            }
+          }));
     }
   }
 

@@ -24,15 +24,13 @@ class NoexecTemporaryDirectoryIT {
       Cluster.named("noexec-tmp")
           .nodes(1)
           .jvm(List.of("-Djava.io.tmpdir=" + temporary))
-          .run(
-              cluster -> {
-                var node = cluster.node(1);
-                var mapped = Files.readString(Path.of("/proc", Long.toString(node.pid()), "maps"));
-                assertTrue(mapped.contains("shaded_netty_transport_native_epoll"), "gRPC's epoll");
-                assertTrue(
-                    mapped.contains("thirdparty_netty_transport_native_epoll"), "Ratis' epoll");
-                assertFalse(node.log().contains(WARNING));
-              });
+          .run(cluster -> {
+            var node = cluster.node(1);
+            var mapped = Files.readString(Path.of("/proc", Long.toString(node.pid()), "maps"));
+            assertTrue(mapped.contains("shaded_netty_transport_native_epoll"), "gRPC's epoll");
+            assertTrue(mapped.contains("thirdparty_netty_transport_native_epoll"), "Ratis' epoll");
+            assertFalse(node.log().contains(WARNING));
+          });
     } finally {
       Shell.run("umount", temporary.toString());
     }
@@ -43,11 +41,10 @@ class NoexecTemporaryDirectoryIT {
     Cluster.named("no-epoll")
         .nodes(1)
         .jvm(List.of("-Dio.grpc.netty.shaded.io.netty.transport.noNative=true"))
-        .run(
-            cluster -> {
-              assertTrue(cluster.node(1).log().contains(WARNING));
-              var warnings = cluster.client().admin().status().health().warnings();
-              assertTrue(warnings.toString().contains(WARNING), warnings::toString);
-            });
+        .run(cluster -> {
+          assertTrue(cluster.node(1).log().contains(WARNING));
+          var warnings = cluster.client().admin().status().health().warnings();
+          assertTrue(warnings.toString().contains(WARNING), warnings::toString);
+        });
   }
 }

@@ -33,14 +33,13 @@ class PointInTimeRestoreIT {
         .set("backup.repository", repository())
         .set("backup.archive", "true")
         .set("backup.archive_interval", "200ms")
-        .run(
-            cluster -> {
-              endpoints =
-                  cluster.nodes().stream()
-                      .map(node -> node.address())
-                      .collect(Collectors.joining(",", "--endpoints=", ""));
-              recover();
-            });
+        .run(cluster -> {
+          endpoints =
+              cluster.nodes().stream()
+                  .map(node -> node.address())
+                  .collect(Collectors.joining(",", "--endpoints=", ""));
+          recover();
+        });
   }
 
   private void recover() {

@@ -48,14 +48,13 @@ final class PowerCuts {
         // disk write fails until the test kills the node.
         .allowErrors("^(?!.*cannot start)")
         .beforeStart(cuts::mountDisks)
-        .run(
-            cluster -> {
-              for (var round = 1; round <= rounds; round++) {
-                for (var event : events) {
-                  cuts.cutAfter(cluster, event);
-                }
-              }
-            });
+        .run(cluster -> {
+          for (var round = 1; round <= rounds; round++) {
+            for (var event : events) {
+              cuts.cutAfter(cluster, event);
+            }
+          }
+        });
   }
 
   private void mountDisks(Cluster cluster) {

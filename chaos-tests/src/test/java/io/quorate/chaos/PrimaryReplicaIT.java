@@ -49,14 +49,13 @@ class PrimaryReplicaIT {
 
   private static boolean isVisible(Kv kv, String key) {
     return List.of(Consistency.LINEARIZABLE, Consistency.SESSION, Consistency.EVENTUAL).stream()
-        .anyMatch(
-            level -> {
-              try {
-                return kv.withTimeout(SHORT_TIMEOUT).withConsistency(level).get(key).found();
-              } catch (QuorateException e) {
-                return false;
-              }
-            });
+        .anyMatch(level -> {
+          try {
+            return kv.withTimeout(SHORT_TIMEOUT).withConsistency(level).get(key).found();
+          } catch (QuorateException e) {
+            return false;
+          }
+        });
   }
 
   /**
@@ -96,54 +95,53 @@ class PrimaryReplicaIT {
         .primary("semi-sync")
         .set("raft.election_timeout_min", "3s")
         .set("raft.election_timeout_max", "4s")
-        .run(
-            cluster -> {
-              // A replica lacks the pending write, so only reads from the primary can expose it.
-              var primary = cluster.node(1).clientBuilder().discover(false).build();
-              cluster.onClose(primary::close);
-              var kv = primary.kv();
-              assertTrue(kv.put("held", "yes").write().acknowledgedBy().size() >= 2);
-              assertReadOnly(cluster.node(2), cluster.node(1).address());
+        .run(cluster -> {
+          // A replica lacks the pending write, so only reads from the primary can expose it.
+          var primary = cluster.node(1).clientBuilder().discover(false).build();
+          cluster.onClose(primary::close);
+          var kv = primary.kv();
+          assertTrue(kv.put("held", "yes").write().acknowledgedBy().size() >= 2);
+          assertReadOnly(cluster.node(2), cluster.node(1).address());
 
-              holdReplication(cluster);
-              var unknown =
-                  assertThrows(
-                      QuorateException.class,
-                      () -> kv.withTimeout(PENDING_WRITE_TIMEOUT).put("waits", "yes"));
-              assertEquals(Outcome.UNKNOWN, unknown.outcome(), unknown::toString);
-              assertTrue(!isVisible(kv, "waits"));
-              Await.until(
-                  "writes are rejected while no replica is available",
-                  Cluster.TIMEOUT,
-                  () -> isWriteRejected(kv),
-                  cluster::describe);
-              Await.until(
-                  "the acknowledged write is readable",
-                  Cluster.TIMEOUT,
-                  () -> isVisible(kv, "held"),
-                  cluster::describe);
+          holdReplication(cluster);
+          var unknown =
+              assertThrows(
+                  QuorateException.class,
+                  () -> kv.withTimeout(PENDING_WRITE_TIMEOUT).put("waits", "yes"));
+          assertEquals(Outcome.UNKNOWN, unknown.outcome(), unknown::toString);
+          assertTrue(!isVisible(kv, "waits"));
+          Await.until(
+              "writes are rejected while no replica is available",
+              Cluster.TIMEOUT,
+              () -> isWriteRejected(kv),
+              cluster::describe);
+          Await.until(
+              "the acknowledged write is readable",
+              Cluster.TIMEOUT,
+              () -> isVisible(kv, "held"),
+              cluster::describe);
 
-              // The write is only in the primary's log. Even after the primary restarts, the write
-              // must not be committed until a replica has stored it.
-              cluster.node(1).kill();
-              cluster.node(1).start();
-              Await.until(
-                  "the primary has restarted",
-                  Cluster.TIMEOUT,
-                  () -> isWriteRejected(kv),
-                  cluster::describe);
-              assertTrue(!kv.withConsistency(Consistency.EVENTUAL).get("waits").found());
-              assertThrows(QuorateException.class, () -> kv.withTimeout(SHORT_TIMEOUT).get("held"));
+          // The write is only in the primary's log. Even after the primary restarts, the write
+          // must not be committed until a replica has stored it.
+          cluster.node(1).kill();
+          cluster.node(1).start();
+          Await.until(
+              "the primary has restarted",
+              Cluster.TIMEOUT,
+              () -> isWriteRejected(kv),
+              cluster::describe);
+          assertTrue(!kv.withConsistency(Consistency.EVENTUAL).get("waits").found());
+          assertThrows(QuorateException.class, () -> kv.withTimeout(SHORT_TIMEOUT).get("held"));
 
-              cluster.network().heal();
-              Await.until(
-                  "the pending write is visible",
-                  Cluster.TIMEOUT,
-                  () -> isVisible(kv, "waits"),
-                  cluster::describe);
-              kv.put("goes", "on");
-              cluster.awaitAllServing();
-            });
+          cluster.network().heal();
+          Await.until(
+              "the pending write is visible",
+              Cluster.TIMEOUT,
+              () -> isVisible(kv, "waits"),
+              cluster::describe);
+          kv.put("goes", "on");
+          cluster.awaitAllServing();
+        });
   }
 
   /** A replica that restarts with an empty disk is a new member and must replace the old one. */
@@ -155,34 +153,33 @@ class PrimaryReplicaIT {
         .primary("semi-sync")
         .set("raft.election_timeout_min", "3s")
         .set("raft.election_timeout_max", "4s")
-        .run(
-            cluster -> {
-              var kv = cluster.client().kv();
-              kv.put("before", "yes");
-              cluster.node(2).kill();
-              assertThrows(
-                  QuorateException.class,
-                  () -> kv.withTimeout(PENDING_WRITE_TIMEOUT).put("waits", "yes"));
-              cluster.node(1).kill();
-              cluster.node(1).start();
-              cluster.node(2).wipe();
-              cluster.node(2).start();
-              // The restarted primary must not accept writes yet. As far as the primary knows, the
-              // wiped replica could have been promoted before losing its disk.
-              cluster.node(1).awaitLogged("is waiting for replicas to confirm", Cluster.TIMEOUT);
-              cluster
-                  .client()
-                  .replication()
-                  .withTimeout(Cluster.TIMEOUT)
-                  .promote("n1", DataLoss.ACCEPT);
-              cluster.awaitWritable(Cluster.TIMEOUT);
-              cluster.awaitAllServing();
-              Await.until(
-                  "both writes are readable",
-                  Cluster.TIMEOUT,
-                  () -> isVisible(kv, "before") && isVisible(kv, "waits"),
-                  cluster::describe);
-            });
+        .run(cluster -> {
+          var kv = cluster.client().kv();
+          kv.put("before", "yes");
+          cluster.node(2).kill();
+          assertThrows(
+              QuorateException.class,
+              () -> kv.withTimeout(PENDING_WRITE_TIMEOUT).put("waits", "yes"));
+          cluster.node(1).kill();
+          cluster.node(1).start();
+          cluster.node(2).wipe();
+          cluster.node(2).start();
+          // The restarted primary must not accept writes yet. As far as the primary knows, the
+          // wiped replica could have been promoted before losing its disk.
+          cluster.node(1).awaitLogged("is waiting for replicas to confirm", Cluster.TIMEOUT);
+          cluster
+              .client()
+              .replication()
+              .withTimeout(Cluster.TIMEOUT)
+              .promote("n1", DataLoss.ACCEPT);
+          cluster.awaitWritable(Cluster.TIMEOUT);
+          cluster.awaitAllServing();
+          Await.until(
+              "both writes are readable",
+              Cluster.TIMEOUT,
+              () -> isVisible(kv, "before") && isVisible(kv, "waits"),
+              cluster::describe);
+        });
   }
 
   @Test
@@ -190,15 +187,14 @@ class PrimaryReplicaIT {
     Cluster.named("async")
         .inProcess()
         .primary("async")
-        .run(
-            cluster -> {
-              holdReplication(cluster);
-              var put = cluster.client().kv().put("alone", "yes");
-              assertEquals(List.of("n1"), put.write().acknowledgedBy());
-              cluster.network().heal();
-              cluster.awaitAllServing();
-              assertEquals(List.of(), findConflictingObservations(cluster));
-            });
+        .run(cluster -> {
+          holdReplication(cluster);
+          var put = cluster.client().kv().put("alone", "yes");
+          assertEquals(List.of("n1"), put.write().acknowledgedBy());
+          cluster.network().heal();
+          cluster.awaitAllServing();
+          assertEquals(List.of(), findConflictingObservations(cluster));
+        });
   }
 
   @Test
@@ -228,39 +224,35 @@ class PrimaryReplicaIT {
     for (var key : keys) {
       writers.add(
           Thread.ofVirtual()
-              .start(
-                  () ->
-                      LongStream.rangeClosed(1, 300)
-                          .forEach(
-                              i -> cluster.client().kv().put(key, Bytes.utf8(Long.toString(i))))));
+              .start(() ->
+                  LongStream.rangeClosed(1, 300)
+                      .forEach(i -> cluster.client().kv().put(key, Bytes.utf8(Long.toString(i))))));
     }
     var readers = new ArrayList<Thread>();
     for (var node : cluster.nodes()) {
       readers.add(
           Thread.ofVirtual()
-              .start(
-                  () -> {
-                    try (var client =
-                        QuorateClient.builder().endpoints(node.address()).discover(false).build()) {
-                      var kv = client.kv().withConsistency(Consistency.EVENTUAL);
-                      while (writers.stream().anyMatch(Thread::isAlive)) {
-                        var found = kv.multiGet(keys).kvs().stream().map(Optional::orElseThrow);
-                        var values = found.map(pair -> Long.parseLong(pair.valueString())).toList();
-                        seen.add(new Observation(values.getFirst(), values.getLast()));
-                      }
-                    }
-                  }));
+              .start(() -> {
+                try (var client =
+                    QuorateClient.builder().endpoints(node.address()).discover(false).build()) {
+                  var kv = client.kv().withConsistency(Consistency.EVENTUAL);
+                  while (writers.stream().anyMatch(Thread::isAlive)) {
+                    var found = kv.multiGet(keys).kvs().stream().map(Optional::orElseThrow);
+                    var values = found.map(pair -> Long.parseLong(pair.valueString())).toList();
+                    seen.add(new Observation(values.getFirst(), values.getLast()));
+                  }
+                }
+              }));
     }
     for (var reader : readers) {
       reader.join();
     }
     assertTrue(seen.size() > 10, seen::toString);
     return seen.stream()
-        .flatMap(
-            one ->
-                seen.stream()
-                    .filter(other -> one.first() < other.first() && one.second() > other.second())
-                    .map(other -> List.of(one, other)))
+        .flatMap(one ->
+            seen.stream()
+                .filter(other -> one.first() < other.first() && one.second() > other.second())
+                .map(other -> List.of(one, other)))
         .toList();
   }
 

@@ -24,38 +24,36 @@ class PromotionIT {
   void losesNoAcknowledgedWriteAndFormerPrimariesRejoin() throws Exception {
     Cluster.named("promotion")
         .primary("semi-sync")
-        .run(
-            cluster -> {
-              var random = new Random(TestSeed.random("promotion").nextLong());
-              var failovers = new ArrayList<PromotionResult>();
-              var planned = new ArrayList<PromotionResult>();
-              try (var load = BackgroundWriters.start(cluster.client(), 4)) {
-                for (var round = 0; round < TestScale.of(2, 50); round++) {
-                  load.awaitAcknowledged(50);
-                  var primary = cluster.leader();
-                  var others =
-                      cluster.nodes().stream().filter(node -> !node.equals(primary)).toList();
-                  var next = others.get(random.nextInt(others.size()));
-                  var killPrimary = round % 2 == 0;
-                  if (killPrimary) {
-                    primary.kill();
-                  }
-                  var promotion = cluster.client().replication().promote(next.name());
-                  (killPrimary ? failovers : planned).add(promotion);
-                  assertTrue(promotion.done(), promotion::toString);
-                  assertEquals(next.name(), promotion.to());
-                  load.awaitAcknowledged(50);
-                  if (killPrimary) {
-                    primary.start();
-                  }
-                  cluster.awaitAllServing();
-                }
-                load.stop();
-                load.verify(cluster);
+        .run(cluster -> {
+          var random = new Random(TestSeed.random("promotion").nextLong());
+          var failovers = new ArrayList<PromotionResult>();
+          var planned = new ArrayList<PromotionResult>();
+          try (var load = BackgroundWriters.start(cluster.client(), 4)) {
+            for (var round = 0; round < TestScale.of(2, 50); round++) {
+              load.awaitAcknowledged(50);
+              var primary = cluster.leader();
+              var others = cluster.nodes().stream().filter(node -> !node.equals(primary)).toList();
+              var next = others.get(random.nextInt(others.size()));
+              var killPrimary = round % 2 == 0;
+              if (killPrimary) {
+                primary.kill();
               }
-              TestLog.line("write unavailability after a kill: %s", times(failovers));
-              TestLog.line("write unavailability in planned switchovers: %s", times(planned));
-            });
+              var promotion = cluster.client().replication().promote(next.name());
+              (killPrimary ? failovers : planned).add(promotion);
+              assertTrue(promotion.done(), promotion::toString);
+              assertEquals(next.name(), promotion.to());
+              load.awaitAcknowledged(50);
+              if (killPrimary) {
+                primary.start();
+              }
+              cluster.awaitAllServing();
+            }
+            load.stop();
+            load.verify(cluster);
+          }
+          TestLog.line("write unavailability after a kill: %s", times(failovers));
+          TestLog.line("write unavailability in planned switchovers: %s", times(planned));
+        });
   }
 
   private static String times(List<PromotionResult> promotions) {

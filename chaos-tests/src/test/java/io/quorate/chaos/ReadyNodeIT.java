@@ -25,27 +25,25 @@ class ReadyNodeIT {
 
   @Test
   void readyNodeKeepsTheQuorumWhenAnotherNodeFails() throws Exception {
-    ReusableCluster.LAN.run(
-        cluster -> {
-          for (var round = 1; round <= ROUNDS; round++) {
-            var restarted = cluster.followers().getFirst();
-            var lost = cluster.followers().getLast();
-            try (var load = BackgroundWriters.start(cluster.client(), 4)) {
-              load.awaitAcknowledged(200);
-              restarted.kill();
-              load.awaitAcknowledged(200);
-              restarted.start();
-              restarted.awaitReady();
-              lost.kill();
-              var gap = FirstWriteTimer.after(System.nanoTime(), cluster.client(), MAX_WRITE_GAP);
-              TestLog.line(
-                  "round %d: first write %d ms after killing %s", round, gap.toMillis(), lost);
-              assertTrue(gap.compareTo(MAX_WRITE_GAP) < 0);
-              load.stop();
-            }
-            lost.start();
-            cluster.awaitAllServing();
-          }
-        });
+    ReusableCluster.LAN.run(cluster -> {
+      for (var round = 1; round <= ROUNDS; round++) {
+        var restarted = cluster.followers().getFirst();
+        var lost = cluster.followers().getLast();
+        try (var load = BackgroundWriters.start(cluster.client(), 4)) {
+          load.awaitAcknowledged(200);
+          restarted.kill();
+          load.awaitAcknowledged(200);
+          restarted.start();
+          restarted.awaitReady();
+          lost.kill();
+          var gap = FirstWriteTimer.after(System.nanoTime(), cluster.client(), MAX_WRITE_GAP);
+          TestLog.line("round %d: first write %d ms after killing %s", round, gap.toMillis(), lost);
+          assertTrue(gap.compareTo(MAX_WRITE_GAP) < 0);
+          load.stop();
+        }
+        lost.start();
+        cluster.awaitAllServing();
+      }
+    });
   }
 }

@@ -20,28 +20,26 @@ class RecreatedClusterIT {
     Cluster.named("recreated")
         .inProcess()
         .nodes(1)
-        .run(
-            cluster -> {
-              try (var oldClient = cluster.clientBuilder().build()) {
-                var unused = oldClient.kv().put("k", "of the former cluster");
-                cluster.node(1).kill();
-                cluster.node(1).wipe();
-                cluster.node(1).start();
-                cluster.recreateClient().awaitAllServing();
-                for (var i = 0; i < WRITES; i++) {
-                  unused = cluster.client().kv().put("k" + i, "of the new one");
-                }
-                for (var i = 0; i < WRITES; i++) {
-                  var failed =
-                      assertThrows(
-                          WrongClusterException.class,
-                          () -> oldClient.kv().put("mine", "written?"));
-                  assertEquals(Outcome.NOT_APPLIED, failed.outcome(), failed::getMessage);
-                }
-                assertThrows(WrongClusterException.class, () -> oldClient.kv().get("k1"));
-                assertThrows(WrongClusterException.class, () -> oldClient.admin().status());
-              }
-              assertEquals(false, cluster.client().kv().get("mine").found());
-            });
+        .run(cluster -> {
+          try (var oldClient = cluster.clientBuilder().build()) {
+            var unused = oldClient.kv().put("k", "of the former cluster");
+            cluster.node(1).kill();
+            cluster.node(1).wipe();
+            cluster.node(1).start();
+            cluster.recreateClient().awaitAllServing();
+            for (var i = 0; i < WRITES; i++) {
+              unused = cluster.client().kv().put("k" + i, "of the new one");
+            }
+            for (var i = 0; i < WRITES; i++) {
+              var failed =
+                  assertThrows(
+                      WrongClusterException.class, () -> oldClient.kv().put("mine", "written?"));
+              assertEquals(Outcome.NOT_APPLIED, failed.outcome(), failed::getMessage);
+            }
+            assertThrows(WrongClusterException.class, () -> oldClient.kv().get("k1"));
+            assertThrows(WrongClusterException.class, () -> oldClient.admin().status());
+          }
+          assertEquals(false, cluster.client().kv().get("mine").found());
+        });
   }
 }

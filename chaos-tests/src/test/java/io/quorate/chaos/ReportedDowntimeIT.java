@@ -38,10 +38,9 @@ class ReportedDowntimeIT {
         .nodes(2)
         .primary("semi-sync")
         .beforeStart(
-            RaftFilter.accepting(
-                request ->
-                    !(request instanceof AppendEntriesRequestProto append)
-                        || append.getLeaderTerm() <= maxTerm.get()))
+            RaftFilter.accepting(request ->
+                !(request instanceof AppendEntriesRequestProto append)
+                    || append.getLeaderTerm() <= maxTerm.get()))
         .run(cluster -> switchOver(cluster, maxTerm));
   }
 

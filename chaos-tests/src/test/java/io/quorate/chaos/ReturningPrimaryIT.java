@@ -48,32 +48,31 @@ class ReturningPrimaryIT {
         .set("raft.log_segment_size", "4MiB")
         .set("raft.log_retention_bytes", "8MiB")
         .set("state.flush_bytes", "1MiB")
-        .run(
-            cluster -> {
-              try (var load = BackgroundWriters.start(cluster.client(), 2)) {
-                load.awaitAcknowledged(50);
-                var before = cluster.status(cluster.leader()).id();
-                var wiped = killPrimary(cluster);
-                promote(cluster);
-                load.awaitAcknowledged(50);
-                wiped.wipe();
-                wiped.start();
-                cluster.awaitAllServing();
-                assertNotEquals(before, cluster.status(wiped).id());
+        .run(cluster -> {
+          try (var load = BackgroundWriters.start(cluster.client(), 2)) {
+            load.awaitAcknowledged(50);
+            var before = cluster.status(cluster.leader()).id();
+            var wiped = killPrimary(cluster);
+            promote(cluster);
+            load.awaitAcknowledged(50);
+            wiped.wipe();
+            wiped.start();
+            cluster.awaitAllServing();
+            assertNotEquals(before, cluster.status(wiped).id());
 
-                var late = killPrimary(cluster);
-                promote(cluster);
-                writeBeyondLogRetention(cluster);
-                promote(cluster);
-                load.awaitAcknowledged(50);
-                late.start();
-                late.awaitLogged("full sync from", Cluster.TIMEOUT);
-                cluster.awaitAllServing();
-                assertNotEquals(late, cluster.leader());
-                load.stop();
-                load.verify(cluster);
-              }
-            });
+            var late = killPrimary(cluster);
+            promote(cluster);
+            writeBeyondLogRetention(cluster);
+            promote(cluster);
+            load.awaitAcknowledged(50);
+            late.start();
+            late.awaitLogged("full sync from", Cluster.TIMEOUT);
+            cluster.awaitAllServing();
+            assertNotEquals(late, cluster.leader());
+            load.stop();
+            load.verify(cluster);
+          }
+        });
   }
 
   private static ClusterNode killPrimary(Cluster cluster) {
@@ -194,40 +193,39 @@ class ReturningPrimaryIT {
         .beforeStart(cluster -> cluster.nodes().forEach(node -> disks.add(disk(cluster, node))))
         .allowErrors(
             "RaftLog", "StateMachineCallbacks", "RaftStorage", "LeaderElection", "LifeCycle")
-        .run(
-            cluster -> {
-              var primary = cluster.leader();
-              var replicas = cluster.followers();
-              try (var client = cluster.clientBuilder().timeout(SHORT_TIMEOUT).build();
-                  var load = BackgroundWriters.start(client, 4)) {
-                Await.until(
-                    "the replicas have persisted the write quorum",
-                    // This timeout is shorter than the interval of a node's periodic flush to
-                    // disk, so that flush cannot satisfy the condition.
-                    Duration.ofSeconds(10),
-                    () ->
-                        replicas.stream()
-                            .allMatch(node -> cluster.status(node).storage().durableIndex() > 0),
-                    cluster::describe);
-                load.awaitAcknowledged(300);
-                // Iterate in reverse order, so that the replicas lose power before the primary
-                // does.
-                disks.reversed().forEach(LoopDisk::cutPower);
-                cluster.nodes().forEach(ClusterNode::kill);
-                load.stop();
-                disks.forEach(LoopDisk::restorePower);
-                replicas.forEach(ClusterNode::start);
-                var replication = cluster.client().replication();
-                Await.until(
-                    "both replicas respond",
-                    Cluster.TIMEOUT,
-                    () -> replication.planPromotion().message().contains("No acknowledged writes"),
-                    cluster::describe);
-                promote(cluster);
-                load.verify(cluster);
-              }
-              primary.start();
-            });
+        .run(cluster -> {
+          var primary = cluster.leader();
+          var replicas = cluster.followers();
+          try (var client = cluster.clientBuilder().timeout(SHORT_TIMEOUT).build();
+              var load = BackgroundWriters.start(client, 4)) {
+            Await.until(
+                "the replicas have persisted the write quorum",
+                // This timeout is shorter than the interval of a node's periodic flush to
+                // disk, so that flush cannot satisfy the condition.
+                Duration.ofSeconds(10),
+                () ->
+                    replicas.stream()
+                        .allMatch(node -> cluster.status(node).storage().durableIndex() > 0),
+                cluster::describe);
+            load.awaitAcknowledged(300);
+            // Iterate in reverse order, so that the replicas lose power before the primary
+            // does.
+            disks.reversed().forEach(LoopDisk::cutPower);
+            cluster.nodes().forEach(ClusterNode::kill);
+            load.stop();
+            disks.forEach(LoopDisk::restorePower);
+            replicas.forEach(ClusterNode::start);
+            var replication = cluster.client().replication();
+            Await.until(
+                "both replicas respond",
+                Cluster.TIMEOUT,
+                () -> replication.planPromotion().message().contains("No acknowledged writes"),
+                cluster::describe);
+            promote(cluster);
+            load.verify(cluster);
+          }
+          primary.start();
+        });
   }
 
   private static LoopDisk disk(Cluster cluster, ClusterNode node) {
@@ -246,19 +244,18 @@ class ReturningPrimaryIT {
         .nodes(5)
         .primary("sync")
         .set("replication.sync_quorum", "2")
-        .run(
-            cluster -> {
-              try (var load = BackgroundWriters.start(cluster.client(), 2)) {
-                load.awaitAcknowledged(50);
-                killTwo(cluster, () -> promote(cluster));
-                load.awaitAcknowledged(50);
-                assertTrue(cluster.client().replication().setAutoFailover(true).done());
-                load.awaitAcknowledged(50);
-                killTwo(cluster, () -> load.awaitAcknowledged(50));
-                load.stop();
-                load.verify(cluster);
-              }
-            });
+        .run(cluster -> {
+          try (var load = BackgroundWriters.start(cluster.client(), 2)) {
+            load.awaitAcknowledged(50);
+            killTwo(cluster, () -> promote(cluster));
+            load.awaitAcknowledged(50);
+            assertTrue(cluster.client().replication().setAutoFailover(true).done());
+            load.awaitAcknowledged(50);
+            killTwo(cluster, () -> load.awaitAcknowledged(50));
+            load.stop();
+            load.verify(cluster);
+          }
+        });
   }
 
   private static void killTwo(Cluster cluster, Runnable whileDown) {
@@ -281,20 +278,19 @@ class ReturningPrimaryIT {
         .primary("semi-sync")
         .beforeStart(cluster -> mount(cluster, disk))
         .allowErrors("space left", "RaftLog", "could not be applied")
-        .run(
-            cluster -> {
-              cluster.client().kv().put("key", "value");
-              disk.get().fill();
-              Await.until(
-                  "the promotion of n3 is rejected",
-                  Cluster.TIMEOUT,
-                  () -> isPromotionRejected(cluster, "n3 cannot be the primary: its disk is full"),
-                  cluster::describe);
-              assertEquals(cluster.node(1), cluster.leader());
-              cluster.client().kv().put("key", "goes on");
-              disk.get().free();
-              cluster.awaitAllServing();
-            });
+        .run(cluster -> {
+          cluster.client().kv().put("key", "value");
+          disk.get().fill();
+          Await.until(
+              "the promotion of n3 is rejected",
+              Cluster.TIMEOUT,
+              () -> isPromotionRejected(cluster, "n3 cannot be the primary: its disk is full"),
+              cluster::describe);
+          assertEquals(cluster.node(1), cluster.leader());
+          cluster.client().kv().put("key", "goes on");
+          disk.get().free();
+          cluster.awaitAllServing();
+        });
   }
 
   private static void mount(Cluster cluster, AtomicReference<TmpfsDisk> disk) {
@@ -316,74 +312,71 @@ class ReturningPrimaryIT {
   void primaryThatRestartsTwoEpochsBehindAcknowledgesNothing() throws Exception {
     Cluster.named("restarted-async")
         .primary("async")
-        .run(
-            cluster -> {
-              var former = cluster.leader();
-              var others = cluster.followers();
-              cluster.client().kv().withWriteConcern(WriteConcern.parse("all")).put("key", "old");
-              others.forEach(ClusterNode::kill);
-              former.direct().put("tail", "lost", Cluster.TIMEOUT);
-              former.kill();
-              others.forEach(ClusterNode::start);
-              others.forEach(node -> awaitPlan(cluster, node));
-              for (var next : others) {
-                awaitPlan(cluster, next);
-                var replication = cluster.client().replication().withTimeout(Cluster.TIMEOUT);
-                assertEquals(next.name(), replication.promote(next.name(), DataLoss.ACCEPT).to());
-              }
-              try (var client = cluster.clientBuilder().build()) {
-                client.kv().withTimeout(Cluster.TIMEOUT).put("key", "new");
-                others.forEach(ClusterNode::pause);
-                former.start();
-                former.awaitLogged("is waiting for replicas to confirm", Cluster.TIMEOUT);
-                assertThrows(
-                    StatusRuntimeException.class,
-                    () -> former.direct().put("alone", "lost", SHORT_TIMEOUT));
-                assertCallsFail(client);
-                others.forEach(ClusterNode::resume);
-                awaitFollows(cluster, former, others.getLast());
-                assertEquals(Optional.empty(), client.kv().get("tail").value());
-                var rolledBackKeys = new ArrayList<String>();
-                for (var rollback : client.replication().rollbacks()) {
-                  client
-                      .replication()
-                      .forEachRolledBack(
-                          rollback,
-                          lostRecord ->
-                              rolledBackKeys.add(((RolledBackKey) lostRecord).key().utf8()));
-                }
-                assertEquals(List.of("tail"), rolledBackKeys);
-              }
-            });
+        .run(cluster -> {
+          var former = cluster.leader();
+          var others = cluster.followers();
+          cluster.client().kv().withWriteConcern(WriteConcern.parse("all")).put("key", "old");
+          others.forEach(ClusterNode::kill);
+          former.direct().put("tail", "lost", Cluster.TIMEOUT);
+          former.kill();
+          others.forEach(ClusterNode::start);
+          others.forEach(node -> awaitPlan(cluster, node));
+          for (var next : others) {
+            awaitPlan(cluster, next);
+            var replication = cluster.client().replication().withTimeout(Cluster.TIMEOUT);
+            assertEquals(next.name(), replication.promote(next.name(), DataLoss.ACCEPT).to());
+          }
+          try (var client = cluster.clientBuilder().build()) {
+            client.kv().withTimeout(Cluster.TIMEOUT).put("key", "new");
+            others.forEach(ClusterNode::pause);
+            former.start();
+            former.awaitLogged("is waiting for replicas to confirm", Cluster.TIMEOUT);
+            assertThrows(
+                StatusRuntimeException.class,
+                () -> former.direct().put("alone", "lost", SHORT_TIMEOUT));
+            assertCallsFail(client);
+            others.forEach(ClusterNode::resume);
+            awaitFollows(cluster, former, others.getLast());
+            assertEquals(Optional.empty(), client.kv().get("tail").value());
+            var rolledBackKeys = new ArrayList<String>();
+            for (var rollback : client.replication().rollbacks()) {
+              client
+                  .replication()
+                  .forEachRolledBack(
+                      rollback,
+                      lostRecord -> rolledBackKeys.add(((RolledBackKey) lostRecord).key().utf8()));
+            }
+            assertEquals(List.of("tail"), rolledBackKeys);
+          }
+        });
   }
 
   @Test
   void wipedIsolatedPrimaryAcknowledgesNothingAndRejoinsLater() throws Exception {
     Cluster.named("wiped-alone")
         .primary("semi-sync")
-        .run(
-            cluster -> {
-              var others = cluster.followers();
-              var former = killPrimary(cluster);
-              promote(cluster);
-              var primary = cluster.leader();
-              try (var client = cluster.clientBuilder().build()) {
-                client.kv().withTimeout(Cluster.TIMEOUT).put("key", "new");
-                others.forEach(ClusterNode::pause);
-                former.wipe();
-                // Disable bootstrapping, as docs/runbooks/README.md recommends, so that the
-                // wiped node cannot create a second cluster.
-                former.start("membership.allow_bootstrap=false");
-                Await.until(
-                    "the former primary logs that it is waiting to join",
-                    Cluster.TIMEOUT,
-                    () -> former.log().contains("waiting to join the existing cluster"),
-                    () -> former.log().tail(10));
-                assertCallsFail(client);
-                others.forEach(ClusterNode::resume);
-                awaitFollows(cluster, former, primary);
-              }
-            });
+        .run(cluster -> {
+          var others = cluster.followers();
+          var former = killPrimary(cluster);
+          promote(cluster);
+          var primary = cluster.leader();
+          try (var client = cluster.clientBuilder().build()) {
+            client.kv().withTimeout(Cluster.TIMEOUT).put("key", "new");
+            others.forEach(ClusterNode::pause);
+            former.wipe();
+            // Disable bootstrapping, as docs/runbooks/README.md recommends, so that the
+            // wiped node cannot create a second cluster.
+            former.start("membership.allow_bootstrap=false");
+            Await.until(
+                "the former primary logs that it is waiting to join",
+                Cluster.TIMEOUT,
+                () -> former.log().contains("waiting to join the existing cluster"),
+                () -> former.log().tail(10));
+            assertCallsFail(client);
+            others.forEach(ClusterNode::resume);
+            awaitFollows(cluster, former, primary);
+          }
+        });
   }
 
   /**

@@ -194,17 +194,16 @@ class S3BackupIT {
             """
                 .formatted(S3Server.ACCESS_KEY, S3Server.SECRET_KEY, expiry));
     var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    responses.forEach(
-        (path, response) ->
-            server.createContext(
-                path,
-                exchange -> {
-                  try (exchange) {
-                    byte[] body = response.getBytes(StandardCharsets.UTF_8);
-                    exchange.sendResponseHeaders(200, body.length);
-                    exchange.getResponseBody().write(body);
-                  }
-                }));
+    responses.forEach((path, response) ->
+        server.createContext(
+            path,
+            exchange -> {
+              try (exchange) {
+                byte[] body = response.getBytes(StandardCharsets.UTF_8);
+                exchange.sendResponseHeaders(200, body.length);
+                exchange.getResponseBody().write(body);
+              }
+            }));
     server.start();
     return server;
   }

@@ -29,15 +29,14 @@ class SilentConnectionsIT {
     try (var connections = BlackholedConnections.create()) {
       Cluster.named("silent-connections")
           .preset("lan")
-          .run(
-              cluster -> {
-                var leader = cluster.leader();
-                var followers = cluster.followers();
-                blackhole(cluster, connections, "to one follower", leader, followers.getFirst());
-                blackhole(cluster, connections, "from one follower", followers.getLast(), leader);
-                blackholeAll(cluster, connections);
-                killLeaderOfSilentFollowers(cluster, connections);
-              });
+          .run(cluster -> {
+            var leader = cluster.leader();
+            var followers = cluster.followers();
+            blackhole(cluster, connections, "to one follower", leader, followers.getFirst());
+            blackhole(cluster, connections, "from one follower", followers.getLast(), leader);
+            blackholeAll(cluster, connections);
+            killLeaderOfSilentFollowers(cluster, connections);
+          });
     }
   }
 

@@ -24,35 +24,31 @@ class SlowLinkIT {
 
   @Test
   void aBacklogIsSentOnce() throws Exception {
-    run(
-        (cluster, network) -> {
-          var follower = cluster.followers().getFirst();
-          cluster.stop(follower.name());
-          write(cluster, 160, new byte[100_000], 1);
-          network.limitInbound(follower, 10_000);
-          long syncs = follower.log().count("partial sync:");
-          assertSentOnce(cluster, network, 16, follower::start);
-          assertEquals(syncs + 1, follower.log().count("partial sync:"));
-        });
+    run((cluster, network) -> {
+      var follower = cluster.followers().getFirst();
+      cluster.stop(follower.name());
+      write(cluster, 160, new byte[100_000], 1);
+      network.limitInbound(follower, 10_000);
+      long syncs = follower.log().count("partial sync:");
+      assertSentOnce(cluster, network, 16, follower::start);
+      assertEquals(syncs + 1, follower.log().count("partial sync:"));
+    });
   }
 
   @Test
   void saturatedLinksCauseNoElection() throws Exception {
-    run(
-        (cluster, network) -> {
-          cluster.followers().forEach(follower -> network.limitInbound(follower, 50_000));
-          // A new process starts with extended election timeouts.
-          await()
-              .atMost(TIMEOUT)
-              .pollInterval(Duration.ofSeconds(1))
-              .until(
-                  () ->
-                      cluster.status().values().stream()
-                          .map(status -> status.raft().electionTimeout().orElseThrow())
-                          .allMatch(timeout -> timeout.min().toMillis() <= 200));
-          assertSentOnce(
-              cluster, network, 2 * 100, () -> write(cluster, 100, new byte[1_000_000], 4));
-        });
+    run((cluster, network) -> {
+      cluster.followers().forEach(follower -> network.limitInbound(follower, 50_000));
+      // A new process starts with extended election timeouts.
+      await()
+          .atMost(TIMEOUT)
+          .pollInterval(Duration.ofSeconds(1))
+          .until(() ->
+              cluster.status().values().stream()
+                  .map(status -> status.raft().electionTimeout().orElseThrow())
+                  .allMatch(timeout -> timeout.min().toMillis() <= 200));
+      assertSentOnce(cluster, network, 2 * 100, () -> write(cluster, 100, new byte[1_000_000], 4));
+    });
   }
 
   private static void run(BiConsumer<Cluster, VirtualNetwork> body) throws Exception {

@@ -19,19 +19,17 @@ class SmokeIT {
   @Test
   void keysAndDocumentsSurviveCrashesAndCanBeBackedUp() throws Exception {
     Cluster.named("smoke")
-        .run(
-            cluster -> {
-              var articles = cluster.client().collection("articles");
-              articles.create(CollectionOptions.vectors(VECTOR.length, DistanceMetric.COSINE));
-              articles.insert("a1", VECTOR, Map.of("lang", "en"));
-              crashUnderLoad(cluster);
-              assertEquals("a1", articles.search(VECTOR, 1).hits().getFirst().document().id());
-              var repository = cluster.directory().resolve("backups").toString();
-              var endpoints = "--endpoints=" + cluster.leader().address();
-              InProcessCli.run("backup", "create", repository, endpoints, "--timeout=60s")
-                  .expect(0);
-              InProcessCli.run("backup", "verify", repository).expect(0);
-            });
+        .run(cluster -> {
+          var articles = cluster.client().collection("articles");
+          articles.create(CollectionOptions.vectors(VECTOR.length, DistanceMetric.COSINE));
+          articles.insert("a1", VECTOR, Map.of("lang", "en"));
+          crashUnderLoad(cluster);
+          assertEquals("a1", articles.search(VECTOR, 1).hits().getFirst().document().id());
+          var repository = cluster.directory().resolve("backups").toString();
+          var endpoints = "--endpoints=" + cluster.leader().address();
+          InProcessCli.run("backup", "create", repository, endpoints, "--timeout=60s").expect(0);
+          InProcessCli.run("backup", "verify", repository).expect(0);
+        });
   }
 
   private static void crashUnderLoad(Cluster cluster) throws Exception {

@@ -40,11 +40,10 @@ class StalledDiskIT {
         .preset("lan")
         .set("disk.min_free_bytes", "16MiB")
         .beforeStart(this::mount)
-        .run(
-            cluster -> {
-              stallTheLeader(cluster, "hangs", node -> disk(node).freeze(), LoopDisk::thaw);
-              stallAFollower(cluster);
-            });
+        .run(cluster -> {
+          stallTheLeader(cluster, "hangs", node -> disk(node).freeze(), LoopDisk::thaw);
+          stallAFollower(cluster);
+        });
   }
 
   @Test
@@ -55,13 +54,12 @@ class StalledDiskIT {
         .preset("lan")
         .set("disk.min_free_bytes", "16MiB")
         .beforeStart(this::mount)
-        .run(
-            cluster ->
-                stallTheLeader(
-                    cluster,
-                    "writes one byte per second",
-                    node -> disk(node).slowDown(node.pid(), 1),
-                    LoopDisk::speedUp));
+        .run(cluster ->
+            stallTheLeader(
+                cluster,
+                "writes one byte per second",
+                node -> disk(node).slowDown(node.pid(), 1),
+                LoopDisk::speedUp));
   }
 
   private void mount(Cluster cluster) {

@@ -22,16 +22,15 @@ final class TcpRelay {
 
   TcpRelay(int serverPort) throws IOException {
     this.serverPort = serverPort;
-    Thread.startVirtualThread(
-        () -> {
-          try {
-            while (true) {
-              relay(listener.accept());
-            }
-          } catch (IOException e) {
-            TestLog.line("the relay has stopped: %s", e);
-          }
-        });
+    Thread.startVirtualThread(() -> {
+      try {
+        while (true) {
+          relay(listener.accept());
+        }
+      } catch (IOException e) {
+        TestLog.line("the relay has stopped: %s", e);
+      }
+    });
   }
 
   private void relay(Socket client) throws IOException {

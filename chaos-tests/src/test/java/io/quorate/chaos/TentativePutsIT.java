@@ -44,17 +44,16 @@ class TentativePutsIT {
         // Without its followers, the leader acknowledges puts for one election timeout.
         .set("raft.election_timeout_min", "8s")
         .set("raft.election_timeout_max", "9s")
-        .run(
-            cluster -> {
-              try (var one = cluster.clientBuilder().timeout(Cluster.TIMEOUT).build();
-                  var two = cluster.clientBuilder().timeout(Cluster.TIMEOUT).build()) {
-                var warnings = one.admin().status().health().warnings().toString();
-                assertTrue(warnings.contains("a failover can lose"), warnings);
-                assertOnlyPlainPutsSucceedWithoutFollowers(cluster, one.kv(), two.kv());
-                assertNoLossIsReportedAfterALosslessFailover(cluster, one.kv());
-                assertLostWritesAreReported(cluster, one, two);
-              }
-            });
+        .run(cluster -> {
+          try (var one = cluster.clientBuilder().timeout(Cluster.TIMEOUT).build();
+              var two = cluster.clientBuilder().timeout(Cluster.TIMEOUT).build()) {
+            var warnings = one.admin().status().health().warnings().toString();
+            assertTrue(warnings.contains("a failover can lose"), warnings);
+            assertOnlyPlainPutsSucceedWithoutFollowers(cluster, one.kv(), two.kv());
+            assertNoLossIsReportedAfterALosslessFailover(cluster, one.kv());
+            assertLostWritesAreReported(cluster, one, two);
+          }
+        });
   }
 
   @Test
@@ -66,27 +65,26 @@ class TentativePutsIT {
         .set("replication.auto_failover", "true")
         // The timeouts of a new JVM start at this limit.
         .set("raft.election_timeout_limit", "30s")
-        .run(
-            cluster -> {
-              var leader = cluster.leader();
-              var followers = cluster.followers();
-              try (var client = cluster.clientBuilder().timeout(Cluster.TIMEOUT).build()) {
-                client.kv().withWriteConcern(WriteConcern.ALL).put("key", "0");
-                followers.forEach(ClusterNode::pause);
-                Await.during(
-                    "the leader accepts writes beyond the configured timeout",
-                    Duration.ofMillis(400),
-                    () -> cluster.status(leader).raft().leaderReady(),
-                    cluster::describe);
-                var failure =
-                    assertThrows(
-                        QuorateException.class,
-                        () -> client.kv().withTimeout(Duration.ofMillis(500)).put("key", "1"));
-                assertEquals(Outcome.UNKNOWN, failure.outcome());
-                followers.forEach(ClusterNode::resume);
-                assertEquals(leader, cluster.leader());
-              }
-            });
+        .run(cluster -> {
+          var leader = cluster.leader();
+          var followers = cluster.followers();
+          try (var client = cluster.clientBuilder().timeout(Cluster.TIMEOUT).build()) {
+            client.kv().withWriteConcern(WriteConcern.ALL).put("key", "0");
+            followers.forEach(ClusterNode::pause);
+            Await.during(
+                "the leader accepts writes beyond the configured timeout",
+                Duration.ofMillis(400),
+                () -> cluster.status(leader).raft().leaderReady(),
+                cluster::describe);
+            var failure =
+                assertThrows(
+                    QuorateException.class,
+                    () -> client.kv().withTimeout(Duration.ofMillis(500)).put("key", "1"));
+            assertEquals(Outcome.UNKNOWN, failure.outcome());
+            followers.forEach(ClusterNode::resume);
+            assertEquals(leader, cluster.leader());
+          }
+        });
   }
 
   private static void assertOnlyPlainPutsSucceedWithoutFollowers(Cluster cluster, Kv kv, Kv other)

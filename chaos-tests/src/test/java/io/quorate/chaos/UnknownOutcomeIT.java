@@ -52,9 +52,8 @@ class UnknownOutcomeIT {
     }
     cluster.awaitEqualDigests();
     var kv = cluster.client().kv();
-    resolved.forEach(
-        (key, applied) ->
-            assertEquals(applied, kv.get(key).found(), key + " resolved: " + applied));
+    resolved.forEach((key, applied) ->
+        assertEquals(applied, kv.get(key).found(), key + " resolved: " + applied));
     var applied = resolved.values().stream().filter(each -> each).count();
     TestLog.line("%d unknown outcomes resolved, %d as applied", resolved.size(), applied);
     assertTrue(resolved.size() > applied, "inconclusive: no write was resolved as not applied");
@@ -95,10 +94,9 @@ class UnknownOutcomeIT {
       injectFault.run();
       for (var writer = 0; writer < WRITERS; writer++) {
         var prefix = "unknown/%d/%d/late/".formatted(round, writer);
-        executor.execute(
-            () ->
-                writeUntilUnknown(
-                    shortTimeoutClient.kv().withTimeout(BELOW_ELECTION_TIMEOUT), prefix, after));
+        executor.execute(() ->
+            writeUntilUnknown(
+                shortTimeoutClient.kv().withTimeout(BELOW_ELECTION_TIMEOUT), prefix, after));
       }
     }
     // Interleave the writes sent before and after the fault, so that each half of the list

@@ -68,12 +68,11 @@ class UnwritableDirectoryIT {
             "ERROR LeaderElection .*: Failed, state=",
             "ERROR LifeCycle .* has failed ",
             "ERROR RaftStorageDirectory Failed to acquire lock on ")
-        .run(
-            cluster -> {
-              for (var testCase : testCases()) {
-                runTestCase(cluster, testCase);
-              }
-            });
+        .run(cluster -> {
+          for (var testCase : testCases()) {
+            runTestCase(cluster, testCase);
+          }
+        });
   }
 
   private static List<TestCase> testCases() {

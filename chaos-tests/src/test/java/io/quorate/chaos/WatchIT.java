@@ -65,17 +65,16 @@ class WatchIT {
     Cluster.named("watch")
         .primary("semi-sync")
         .mirror("m1", "n1", "n2", "n3")
-        .run(
-            cluster -> {
-              cluster.start("m1");
-              var relays = new ArrayList<TcpRelay>();
-              try (var members = cluster.clientBuilder().timeout(Cluster.TIMEOUT).build();
-                  var mirror = connectOnlyTo(cluster, List.of(cluster.node("m1").address()));
-                  var relayed = connectOnlyTo(cluster, startRelays(cluster, relays))) {
-                startWatchers(members.kv(), mirror.kv(), relayed.kv());
-                run(cluster, members.kv(), relayed.kv(), relays);
-              }
-            });
+        .run(cluster -> {
+          cluster.start("m1");
+          var relays = new ArrayList<TcpRelay>();
+          try (var members = cluster.clientBuilder().timeout(Cluster.TIMEOUT).build();
+              var mirror = connectOnlyTo(cluster, List.of(cluster.node("m1").address()));
+              var relayed = connectOnlyTo(cluster, startRelays(cluster, relays))) {
+            startWatchers(members.kv(), mirror.kv(), relayed.kv());
+            run(cluster, members.kv(), relayed.kv(), relays);
+          }
+        });
   }
 
   private static QuorateClient connectOnlyTo(Cluster cluster, List<String> addresses) {
@@ -364,16 +363,15 @@ class WatchIT {
         .nodes(2)
         .primary("async")
         .mirror("m1", "n1", "n2")
-        .run(
-            cluster -> {
-              cluster.start("m1");
-              try (var members = cluster.clientBuilder().timeout(Cluster.TIMEOUT).build();
-                  var mirror = connectOnlyTo(cluster, List.of(cluster.node("m1").address()));
-                  var onMember = members.kv().watchPrefix(PREFIX).open();
-                  var onMirror = mirror.kv().watchPrefix(PREFIX).open()) {
-                loseAWrite(cluster, List.of(onMember, onMirror));
-              }
-            });
+        .run(cluster -> {
+          cluster.start("m1");
+          try (var members = cluster.clientBuilder().timeout(Cluster.TIMEOUT).build();
+              var mirror = connectOnlyTo(cluster, List.of(cluster.node("m1").address()));
+              var onMember = members.kv().watchPrefix(PREFIX).open();
+              var onMirror = mirror.kv().watchPrefix(PREFIX).open()) {
+            loseAWrite(cluster, List.of(onMember, onMirror));
+          }
+        });
   }
 
   private static void loseAWrite(Cluster cluster, List<Watch> watches) {

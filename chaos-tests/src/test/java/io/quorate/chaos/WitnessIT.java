@@ -43,52 +43,46 @@ class WitnessIT {
         .set("raft.log_segment_size", "4MiB")
         .set("raft.log_retention_bytes", "8MiB")
         .set("state.flush_bytes", "1MiB")
-        .run(
-            cluster -> {
-              assertTrue(
-                  warnings(cluster).contains("automatic failover is not possible"),
-                  warnings(cluster));
-              writeBeyondLogRetention(cluster);
-              var witness = cluster.node(3);
-              witness.start("node.role=witness");
-              // Allow extra time, because the witness is starting for the first time.
-              cluster.awaitAllServing(Cluster.TIMEOUT.multipliedBy(2));
-              Await.until(
-                  "the witness becomes a voter",
-                  Cluster.TIMEOUT,
-                  () -> cluster.status(witness).role() == NodeStatus.Role.WITNESS,
-                  cluster::describe);
-              assertEquals("", warnings(cluster));
-              assertTrue(
-                  cluster.status(witness).traffic().snapshotBytesReceived() < MAX_WITNESS_BYTES,
-                  cluster::describe);
-              assertTrue(size(witness.group().resolve("state")) < MAX_WITNESS_BYTES);
+        .run(cluster -> {
+          assertTrue(
+              warnings(cluster).contains("automatic failover is not possible"), warnings(cluster));
+          writeBeyondLogRetention(cluster);
+          var witness = cluster.node(3);
+          witness.start("node.role=witness");
+          // Allow extra time, because the witness is starting for the first time.
+          cluster.awaitAllServing(Cluster.TIMEOUT.multipliedBy(2));
+          Await.until(
+              "the witness becomes a voter",
+              Cluster.TIMEOUT,
+              () -> cluster.status(witness).role() == NodeStatus.Role.WITNESS,
+              cluster::describe);
+          assertEquals("", warnings(cluster));
+          assertTrue(
+              cluster.status(witness).traffic().snapshotBytesReceived() < MAX_WITNESS_BYTES,
+              cluster::describe);
+          assertTrue(size(witness.group().resolve("state")) < MAX_WITNESS_BYTES);
 
-              try (var load = BackgroundWriters.start(cluster.client(), 2)) {
-                load.awaitAcknowledged(50);
-                // Kill the leader twice, so that leadership moves to the other data node and
-                // back.
-                for (var i = 0; i < 2; i++) {
-                  var killed = killLeader(cluster);
-                  load.awaitAcknowledged(50);
-                  killed.start();
-                  cluster.awaitAllServing();
-                }
-                witness.kill();
-                load.awaitAcknowledged(50);
-                witness.start();
-                cluster.awaitAllServing();
-                load.stop();
-                load.verify(cluster);
-              }
-              cluster
-                  .client()
-                  .kv()
-                  .withWriteConcern(WriteConcern.parse("all:applied"))
-                  .put("all", "1");
-              failOverWhenOnlyTheWitnessIsUpToDate(cluster, witness);
-              assertLeaderAloneRejectsWrites(cluster, witness);
-            });
+          try (var load = BackgroundWriters.start(cluster.client(), 2)) {
+            load.awaitAcknowledged(50);
+            // Kill the leader twice, so that leadership moves to the other data node and
+            // back.
+            for (var i = 0; i < 2; i++) {
+              var killed = killLeader(cluster);
+              load.awaitAcknowledged(50);
+              killed.start();
+              cluster.awaitAllServing();
+            }
+            witness.kill();
+            load.awaitAcknowledged(50);
+            witness.start();
+            cluster.awaitAllServing();
+            load.stop();
+            load.verify(cluster);
+          }
+          cluster.client().kv().withWriteConcern(WriteConcern.parse("all:applied")).put("all", "1");
+          failOverWhenOnlyTheWitnessIsUpToDate(cluster, witness);
+          assertLeaderAloneRejectsWrites(cluster, witness);
+        });
   }
 
   private static void failOverWhenOnlyTheWitnessIsUpToDate(Cluster cluster, ClusterNode witness) {

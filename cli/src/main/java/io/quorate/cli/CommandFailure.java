@@ -144,12 +144,11 @@ public final class CommandFailure extends RuntimeException {
       case UNKNOWN ->
           e.operationId()
               .filter(id -> e.code() != ErrorCode.SESSION_EXPIRED)
-              .map(
-                  id ->
-                      "The outcome is unknown. To resolve it, run: "
-                          + CliCommandName.NAME
-                          + " resolve "
-                          + id)
+              .map(id ->
+                  "The outcome is unknown. To resolve it, run: "
+                      + CliCommandName.NAME
+                      + " resolve "
+                      + id)
               .map(List::of)
               .orElse(List.of("The outcome is unknown."));
       case APPLIED -> List.of("The write is committed and will not be undone.");

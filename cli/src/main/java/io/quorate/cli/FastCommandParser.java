@@ -47,10 +47,9 @@ final class FastCommandParser {
         return Optional.empty();
     }
     var command = parser.command();
-    command.ifPresent(
-        subcommand ->
-            subcommand.setRoot(
-                new QuorateCommand(terminal, parser.format, parser.endpoints, parser.timeout)));
+    command.ifPresent(subcommand ->
+        subcommand.setRoot(
+            new QuorateCommand(terminal, parser.format, parser.endpoints, parser.timeout)));
     return command;
   }
 

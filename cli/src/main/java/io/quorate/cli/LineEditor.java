@@ -26,10 +26,9 @@ final class LineEditor implements AutoCloseable {
     reader =
         LineReaderBuilder.builder()
             .terminal(terminal)
-            .completer(
-                (in, line, candidates) ->
-                    completions(commands, line.words(), line.wordIndex())
-                        .forEach(word -> candidates.add(new Candidate(word))))
+            .completer((in, line, candidates) ->
+                completions(commands, line.words(), line.wordIndex())
+                    .forEach(word -> candidates.add(new Candidate(word))))
             // Disable history expansion, so that "!" in a key or value is taken literally.
             .option(LineReader.Option.DISABLE_EVENT_EXPANSION, true)
             .build();

@@ -304,13 +304,12 @@ public final class QuorateCommand extends CommandGroup {
       all.addAll(List.of("--timeout", timeout.toMillis() + "ms"));
     }
     connectionOptions()
-        .forEach(
-            (option, values) -> {
-              if (words.stream().noneMatch(w -> w.equals(option) || w.startsWith(option + "="))) {
-                all.add(option);
-                all.addAll(values);
-              }
-            });
+        .forEach((option, values) -> {
+          if (words.stream().noneMatch(w -> w.equals(option) || w.startsWith(option + "="))) {
+            all.add(option);
+            all.addAll(values);
+          }
+        });
     all.addAll(words);
     return all;
   }

@@ -138,12 +138,11 @@ final class SubcommandRegistry {
   static String commandList(Help help) {
     var text = new StringBuilder();
     help.subcommands()
-        .forEach(
-            (name, command) -> {
-              if (HEADINGS.containsKey(name)) text.append("\n" + HEADINGS.get(name) + ":\n");
-              var summary = command.commandSpec().usageMessage().description()[0];
-              text.append("  %-12s %s\n".formatted(name, summary));
-            });
+        .forEach((name, command) -> {
+          if (HEADINGS.containsKey(name)) text.append("\n" + HEADINGS.get(name) + ":\n");
+          var summary = command.commandSpec().usageMessage().description()[0];
+          text.append("  %-12s %s\n".formatted(name, summary));
+        });
     return text.toString();
   }
 }

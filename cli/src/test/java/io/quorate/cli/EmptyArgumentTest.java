@@ -63,18 +63,16 @@ class EmptyArgumentTest {
 
   static Stream<Argument> arguments() {
     return MainTest.commands()
-        .flatMap(
-            command -> {
-              var spec = command.getCommandSpec();
-              return spec.args().stream()
-                  .filter(arg -> arg.arity().max() > 0)
-                  // Global options behave alike everywhere, so one command covers them.
-                  .filter(
-                      arg -> !arg.inherited() || spec.qualifiedName().equals("quorate kv delete"))
-                  .map(arg -> new Argument(name(spec, arg), line(spec, arg)))
-                  // An empty prefix watches all keys, so that command would never return.
-                  .filter(argument -> !argument.name().equals("watch PREFIX"));
-            });
+        .flatMap(command -> {
+          var spec = command.getCommandSpec();
+          return spec.args().stream()
+              .filter(arg -> arg.arity().max() > 0)
+              // Global options behave alike everywhere, so one command covers them.
+              .filter(arg -> !arg.inherited() || spec.qualifiedName().equals("quorate kv delete"))
+              .map(arg -> new Argument(name(spec, arg), line(spec, arg)))
+              // An empty prefix watches all keys, so that command would never return.
+              .filter(argument -> !argument.name().equals("watch PREFIX"));
+        });
   }
 
   private static String name(CommandSpec command, ArgSpec arg) {

@@ -72,19 +72,18 @@ final class FakeStore implements AutoCloseable {
 
   /** Returns all key-value pairs in [start, end), in key order. */
   List<KeyValue> range(ByteString start, ByteString end) {
-    return read(
-        view ->
-            view
-                .scan(
-                    Bytes.wrap(start.toByteArray()),
-                    Bytes.wrap(end.toByteArray()),
-                    0,
-                    Long.MAX_VALUE,
-                    false)
-                .records()
-                .stream()
-                .map(io.quorate.command.KeyValue::toProto)
-                .toList());
+    return read(view ->
+        view
+            .scan(
+                Bytes.wrap(start.toByteArray()),
+                Bytes.wrap(end.toByteArray()),
+                0,
+                Long.MAX_VALUE,
+                false)
+            .records()
+            .stream()
+            .map(io.quorate.command.KeyValue::toProto)
+            .toList());
   }
 
   @Override

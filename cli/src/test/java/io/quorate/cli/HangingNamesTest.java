@@ -61,13 +61,12 @@ class HangingNamesTest {
 
     HangingNames.ANSWERS.put("slow.invalid", hanging);
     await()
-        .untilAsserted(
-            () -> {
-              assertEquals("10.0.0.1", resolve("slow.invalid"));
-              assertEquals(
-                  "no answer for N s",
-                  resolver.failingNames().getOrDefault("slow.invalid", "").replaceAll("\\d+", "N"));
-            });
+        .untilAsserted(() -> {
+          assertEquals("10.0.0.1", resolve("slow.invalid"));
+          assertEquals(
+              "no answer for N s",
+              resolver.failingNames().getOrDefault("slow.invalid", "").replaceAll("\\d+", "N"));
+        });
 
     hanging.complete("10.0.0.2");
     await().until(() -> resolver.failingNames().isEmpty());
@@ -81,11 +80,10 @@ class HangingNamesTest {
 
     HangingNames.ANSWERS.put("deleted.invalid", failedFuture(new UnknownHostException()));
     await()
-        .untilAsserted(
-            () -> {
-              assertEquals("10.0.0.1", resolve("deleted.invalid"));
-              assertEquals(Map.of("deleted.invalid", "lookup failed"), resolver.failingNames());
-            });
+        .untilAsserted(() -> {
+          assertEquals("10.0.0.1", resolve("deleted.invalid"));
+          assertEquals(Map.of("deleted.invalid", "lookup failed"), resolver.failingNames());
+        });
     assertThrows(UnknownHostException.class, () -> new HostResolver().resolve("deleted.invalid"));
   }
 

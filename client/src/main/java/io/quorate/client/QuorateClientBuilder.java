@@ -132,14 +132,13 @@ public final class QuorateClientBuilder {
     Set<String> valid = setters.keySet();
     parsed
         .options()
-        .forEach(
-            (name, value) -> {
-              var setter = setters.get(name);
-              if (setter == null) {
-                throw UnknownNameErrors.exception("option", name, valid);
-              }
-              setter.accept(value);
-            });
+        .forEach((name, value) -> {
+          var setter = setters.get(name);
+          if (setter == null) {
+            throw UnknownNameErrors.exception("option", name, valid);
+          }
+          setter.accept(value);
+        });
     return this;
   }
 
@@ -187,11 +186,10 @@ public final class QuorateClientBuilder {
   public QuorateClientBuilder token(String text) {
     token =
         BearerToken.parse(text.strip())
-            .orElseThrow(
-                () ->
-                    new IllegalArgumentException(
-                        "token must have the form qt_ID_SECRET; create one with `quorate auth token"
-                            + " create`"));
+            .orElseThrow(() ->
+                new IllegalArgumentException(
+                    "token must have the form qt_ID_SECRET; create one with `quorate auth token"
+                        + " create`"));
     tokenFile = null;
     return this;
   }

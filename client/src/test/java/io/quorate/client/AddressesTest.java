@@ -133,11 +133,10 @@ class AddressesTest {
     try (var client = QuorateClient.connect(endpoint + "?timeout=200ms")) {
       await()
           .atMost(LONG_TIMEOUT)
-          .untilAsserted(
-              () -> {
-                var failure = assertThrows(QuorateException.class, () -> client.kv().get("a"));
-                assertTrue(failure.toString().contains(hint), failure::toString);
-              });
+          .untilAsserted(() -> {
+            var failure = assertThrows(QuorateException.class, () -> client.kv().get("a"));
+            assertTrue(failure.toString().contains(hint), failure::toString);
+          });
     }
   }
 }

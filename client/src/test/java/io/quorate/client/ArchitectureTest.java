@@ -53,13 +53,12 @@ class ArchitectureTest {
             "(?!io\\.quorate\\.client\\.(recipes\\.)?[A-Z])\\b(io\\.quorate|io\\.grpc|com\\.google)\\.");
     var signatures =
         PublicApi.types().stream()
-            .flatMap(
-                type ->
-                    Stream.of(
-                            Stream.of(type.getMethods()).map(Method::toGenericString),
-                            Stream.of(type.getConstructors()).map(Constructor::toGenericString),
-                            Stream.of(type.getFields()).map(Field::toGenericString))
-                        .flatMap(members -> members));
+            .flatMap(type ->
+                Stream.of(
+                        Stream.of(type.getMethods()).map(Method::toGenericString),
+                        Stream.of(type.getConstructors()).map(Constructor::toGenericString),
+                        Stream.of(type.getFields()).map(Field::toGenericString))
+                    .flatMap(members -> members));
     assertEquals(
         List.of(),
         signatures

@@ -90,11 +90,10 @@ class AuthTest {
   void deniedRetryOfAnAppliedWriteIsUnknown() {
     client.kv().put("a", "1");
     var attempts = new AtomicInteger();
-    cluster.script(
-        (node, request) ->
-            attempts.getAndIncrement() == 0
-                ? Reaction.APPLY_AND_CLOSE
-                : Reaction.error(ErrorCode.PERMISSION_DENIED));
+    cluster.script((node, request) ->
+        attempts.getAndIncrement() == 0
+            ? Reaction.APPLY_AND_CLOSE
+            : Reaction.error(ErrorCode.PERMISSION_DENIED));
     var failed = assertThrows(PermissionDeniedException.class, () -> client.kv().put("a", "2"));
     assertEquals(Outcome.UNKNOWN, failed.outcome());
   }
@@ -102,11 +101,10 @@ class AuthTest {
   @Test
   void revocationAfterAnAppliedWriteIsUnknown() {
     client.kv().put("a", "1");
-    cluster.script(
-        (node, request) -> {
-          node.reject(error(ErrorCode.UNAUTHENTICATED).build());
-          return Reaction.APPLY_SILENTLY;
-        });
+    cluster.script((node, request) -> {
+      node.reject(error(ErrorCode.UNAUTHENTICATED).build());
+      return Reaction.APPLY_SILENTLY;
+    });
     var failed = assertThrows(UnauthenticatedException.class, () -> client.kv().put("a", "2"));
     assertEquals(Outcome.UNKNOWN, failed.outcome());
     assertFalse(failed.details().message().contains("timed out"), failed.getMessage());
@@ -122,11 +120,10 @@ class AuthTest {
   @Test
   void readinessAndLostWriteChecksReadNoKey() {
     cluster.tentative = true;
-    cluster.script(
-        (node, request) ->
-            request.getRead().hasGet() || request.getRead().getMultiGet().getKeysCount() > 0
-                ? Reaction.error(ErrorCode.PERMISSION_DENIED)
-                : Reaction.SERVE);
+    cluster.script((node, request) ->
+        request.getRead().hasGet() || request.getRead().getMultiGet().getKeysCount() > 0
+            ? Reaction.error(ErrorCode.PERMISSION_DENIED)
+            : Reaction.SERVE);
     client.awaitReady(TIMEOUT);
     client.kv().put("a", "1");
     cluster.elect(cluster.node(1));

@@ -37,11 +37,10 @@ class ClientTracingTest {
 
   private void scriptPuts(Reaction... reactions) {
     var remaining = new ConcurrentLinkedQueue<>(List.of(reactions));
-    cluster.script(
-        (node, request) ->
-            request.getWrite().getOperation().hasPut() && !remaining.isEmpty()
-                ? remaining.remove()
-                : Reaction.SERVE);
+    cluster.script((node, request) ->
+        request.getWrite().getOperation().hasPut() && !remaining.isEmpty()
+            ? remaining.remove()
+            : Reaction.SERVE);
   }
 
   @Test

@@ -214,10 +214,8 @@ class ExtremeValuesTest {
   private static List<Executable> publicMethods() {
     return PublicApi.types().stream()
         .filter(type -> !QuorateException.class.isAssignableFrom(type))
-        .<Executable>flatMap(
-            type ->
-                Stream.concat(
-                    Stream.of(type.getDeclaredMethods()), Stream.of(type.getConstructors())))
+        .<Executable>flatMap(type ->
+            Stream.concat(Stream.of(type.getDeclaredMethods()), Stream.of(type.getConstructors())))
         .filter(method -> Modifier.isPublic(method.getModifiers()))
         .toList();
   }

@@ -72,9 +72,8 @@ class FailoverTest {
             .setCode(ErrorCode.NOT_LEADER)
             .setLeader(cluster.node(3).address())
             .setMessage("n3 leads");
-    cluster.script(
-        (node, request) ->
-            request.hasWrite() && node != cluster.node(3) ? Reaction.error(error) : Reaction.SERVE);
+    cluster.script((node, request) ->
+        request.hasWrite() && node != cluster.node(3) ? Reaction.error(error) : Reaction.SERVE);
     var unused = kv.put("a", "1");
     assertEquals(leader(3), client.topology().leader());
     assertEquals(1, received(3));
@@ -196,11 +195,10 @@ class FailoverTest {
     node.thaw();
     await()
         .atMost(Duration.ofSeconds(10))
-        .until(
-            () -> {
-              var unused = secondaries.get("a");
-              return node.received().size() > tries + 1;
-            });
+        .until(() -> {
+          var unused = secondaries.get("a");
+          return node.received().size() > tries + 1;
+        });
   }
 
   @Test

@@ -285,9 +285,8 @@ final class FakeCluster implements AutoCloseable {
               .setId("id-" + node.name()));
     }
     mirrors.forEach(mirror -> topology.addMirrors(mirror.describeAsMirror()));
-    advertised.forEach(
-        address ->
-            topology.addNodes(TopologyNode.newBuilder().setName(address).setAddress(address)));
+    advertised.forEach(address ->
+        topology.addNodes(TopologyNode.newBuilder().setName(address).setAddress(address)));
     return topology.build();
   }
 

@@ -40,11 +40,10 @@ class LeasesTest {
     try (var keepAlive = client.leases().autoKeepAlive(lease)) {
       await().until(() -> renewals() >= 2);
       assertFalse(keepAlive.completion().isDone());
-      cluster.script(
-          (node, request) ->
-              request.getWrite().getOperation().hasLeaseKeepAlive()
-                  ? Reaction.error(ErrorCode.NOT_FOUND)
-                  : Reaction.SERVE);
+      cluster.script((node, request) ->
+          request.getWrite().getOperation().hasLeaseKeepAlive()
+              ? Reaction.error(ErrorCode.NOT_FOUND)
+              : Reaction.SERVE);
       await().until(() -> keepAlive.completion().isCompletedExceptionally());
     }
   }
@@ -70,11 +69,10 @@ class LeasesTest {
   @Test
   void notifiesTheHolderWhenTheLeaseMayHaveExpired() {
     var unresponsive = new AtomicBoolean();
-    cluster.script(
-        (node, request) ->
-            request.getWrite().getOperation().hasLeaseGrant()
-                ? Reaction.delayed(600)
-                : unresponsive.get() ? Reaction.IGNORE : Reaction.SERVE);
+    cluster.script((node, request) ->
+        request.getWrite().getOperation().hasLeaseGrant()
+            ? Reaction.delayed(600)
+            : unresponsive.get() ? Reaction.IGNORE : Reaction.SERVE);
     var lease = client.leases().grant(Duration.ofSeconds(1));
     unresponsive.set(true);
     try (var keepAlive = client.leases().autoKeepAlive(lease)) {
@@ -135,11 +133,10 @@ class LeasesTest {
     assertTrue(keepAlive.completion().isDone());
     assertTrue(cluster.applied().stream().anyMatch(write -> write.getOperation().hasLeaseRevoke()));
 
-    cluster.script(
-        (node, request) ->
-            request.getWrite().getOperation().hasLeaseRevoke()
-                ? Reaction.error(ErrorCode.NOT_FOUND)
-                : Reaction.SERVE);
+    cluster.script((node, request) ->
+        request.getWrite().getOperation().hasLeaseRevoke()
+            ? Reaction.error(ErrorCode.NOT_FOUND)
+            : Reaction.SERVE);
     // Revoking must succeed even though the lease no longer exists.
     keepAlive.closeAndRevoke();
   }

@@ -88,15 +88,14 @@ class LimitsTest {
     var seen = new AtomicReference<Throwable>();
     var restored = new AtomicReference<Boolean>();
     var caller =
-        new Thread(
-            () -> {
-              try {
-                var unused = client.kv().withTimeout(Duration.ofMinutes(1)).put("a", "1");
-              } catch (QuorateException cancelled) {
-                seen.set(cancelled);
-                restored.set(Thread.currentThread().isInterrupted());
-              }
-            });
+        new Thread(() -> {
+          try {
+            var unused = client.kv().withTimeout(Duration.ofMinutes(1)).put("a", "1");
+          } catch (QuorateException cancelled) {
+            seen.set(cancelled);
+            restored.set(Thread.currentThread().isInterrupted());
+          }
+        });
     caller.start();
     await().until(() -> cluster.received().count() == 2);
     caller.interrupt();
@@ -112,11 +111,10 @@ class LimitsTest {
     cluster.script((node, request) -> Reaction.error(io.quorate.proto.v1.ErrorCode.UNAVAILABLE));
     var cancelled = client.kv().async().put("a", "1");
     var kept =
-        cancelled.handle(
-            (result, failure) -> {
-              cluster.script((node, request) -> Reaction.SERVE);
-              return client.kv().put("b", "1");
-            });
+        cancelled.handle((result, failure) -> {
+          cluster.script((node, request) -> Reaction.SERVE);
+          return client.kv().put("b", "1");
+        });
     await().until(() -> !cluster.node(1).received().isEmpty());
     assertTrue(cancelled.cancel(true));
     assertEquals(1, kept.join().write().operationId().sequence());
@@ -133,17 +131,16 @@ class LimitsTest {
       cluster.script((node, request) -> respond.join());
       var cancellation =
           kv.put("opens", "the session")
-              .thenCompose(
-                  opened -> {
-                    var queued = kv.put("a", "1");
-                    // This read times out after the write has been queued, and before it is sent.
-                    var read = kv.withTimeout(Duration.ofMillis(1)).get("a");
-                    var deadline = System.nanoTime() + Duration.ofMillis(1).toNanos();
-                    while (System.nanoTime() - deadline <= 0) {
-                      Thread.onSpinWait();
-                    }
-                    return read.handle((result, failure) -> queued.cancel(true));
-                  });
+              .thenCompose(opened -> {
+                var queued = kv.put("a", "1");
+                // This read times out after the write has been queued, and before it is sent.
+                var read = kv.withTimeout(Duration.ofMillis(1)).get("a");
+                var deadline = System.nanoTime() + Duration.ofMillis(1).toNanos();
+                while (System.nanoTime() - deadline <= 0) {
+                  Thread.onSpinWait();
+                }
+                return read.handle((result, failure) -> queued.cancel(true));
+              });
       respond.complete(Reaction.SERVE);
       assertTrue(cancellation.join());
       var unused = direct.kv().put("b", "1");
@@ -179,14 +176,13 @@ class LimitsTest {
       var calls = new ArrayList<CompletableFuture<?>>();
       await()
           .pollInterval(Duration.ofMillis(1))
-          .until(
-              () -> {
-                var call = kv.put("a", "1");
-                if (!call.isDone()) {
-                  calls.add(call);
-                }
-                return calls.size() == 10;
-              });
+          .until(() -> {
+            var call = kv.put("a", "1");
+            if (!call.isDone()) {
+              calls.add(call);
+            }
+            return calls.size() == 10;
+          });
       calls.forEach(call -> assertTrue(call.cancel(true)));
     }
   }
@@ -277,13 +273,11 @@ class LimitsTest {
       // Nor does a closed client keep using that thread.
       for (var closed : clients.subList(0, 2 * limit)) {
         await()
-            .untilAsserted(
-                () ->
-                    assertEquals(
-                        ErrorCode.CANCELLED,
-                        assertThrows(
-                                QuorateException.class, () -> closed.replication().planPromotion())
-                            .code()));
+            .untilAsserted(() ->
+                assertEquals(
+                    ErrorCode.CANCELLED,
+                    assertThrows(QuorateException.class, () -> closed.replication().planPromotion())
+                        .code()));
       }
     } finally {
       clients.forEach(QuorateClient::close);

@@ -213,11 +213,10 @@ class MirrorReadsTest {
     awaitServedBy(client.kv(), "m2");
     cluster.removeMirror(europe);
     await()
-        .until(
-            () -> {
-              second.pushTopology();
-              return client.topology().mirrors().size() == 1;
-            });
+        .until(() -> {
+          second.pushTopology();
+          return client.topology().mirrors().size() == 1;
+        });
   }
 
   @Test

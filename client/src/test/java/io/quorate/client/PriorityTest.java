@@ -33,9 +33,8 @@ class PriorityTest {
   }
 
   private void react(Predicate<Operation> kind, Reaction reaction) {
-    cluster.script(
-        (node, request) ->
-            kind.test(request.getWrite().getOperation()) ? reaction : Reaction.SERVE);
+    cluster.script((node, request) ->
+        kind.test(request.getWrite().getOperation()) ? reaction : Reaction.SERVE);
   }
 
   private long received(Predicate<Operation> kind) {

@@ -126,9 +126,8 @@ class ReadPreferenceTest {
 
   @Test
   void retriesARejectedReadOnAnotherNode() {
-    cluster.script(
-        (node, request) ->
-            node == cluster.node(1) ? Reaction.error(ErrorCode.STALENESS_NOT_MET) : Reaction.SERVE);
+    cluster.script((node, request) ->
+        node == cluster.node(1) ? Reaction.error(ErrorCode.STALENESS_NOT_MET) : Reaction.SERVE);
     var read = kv.withConsistency(Consistency.bounded(Duration.ofMillis(100))).get("a");
     assertFalse(read.header().node().equals("n1"));
   }
@@ -157,11 +156,10 @@ class ReadPreferenceTest {
   @Test
   void reportsALostWriteOnceAndThenServesSessionReads() {
     var unused = kv.put("a", "1");
-    cluster.script(
-        (node, request) ->
-            request.getRead().getOptions().hasToken()
-                ? Reaction.error(ErrorCode.WRITE_LOST)
-                : Reaction.SERVE);
+    cluster.script((node, request) ->
+        request.getRead().getOptions().hasToken()
+            ? Reaction.error(ErrorCode.WRITE_LOST)
+            : Reaction.SERVE);
     var session = kv.withConsistency(Consistency.SESSION);
     assertThrows(WriteLostException.class, () -> session.get("a"));
     assertTrue(session.get("a").found());

@@ -85,13 +85,12 @@ class RecordHistoryTest {
   @Test
   void recordsPutsAndReadsWithVersions() throws IOException {
     var history =
-        record(
-            kv -> {
-              var unused = kv.put("a", "1");
-              var got = kv.get("a");
-              var absent = kv.get("b");
-              assertTrue(got.found() && !absent.found());
-            });
+        record(kv -> {
+          var unused = kv.put("a", "1");
+          var got = kv.get("a");
+          var absent = kv.get("b");
+          assertTrue(got.found() && !absent.found());
+        });
     assertEquals(
         """
         {"type":"invoke","f":"write","key":"a","value":"1"}
@@ -107,18 +106,15 @@ class RecordHistoryTest {
   @Test
   void recordsARejectedWriteAsFailedAndATimeoutAsUnknown() throws IOException {
     var history =
-        record(
-            kv -> {
-              var unused = kv.put("a", "1", PutOptions.defaults().ifAbsent());
-              assertThrows(
-                  PreconditionFailedException.class,
-                  () -> kv.put("a", "2", PutOptions.defaults().ifAbsent()));
-              cluster.script(
-                  (node, request) -> request.hasWrite() ? Reaction.IGNORE : Reaction.SERVE);
-              assertThrows(
-                  QuorateException.class,
-                  () -> kv.withTimeout(Duration.ofMillis(300)).put("a", "3"));
-            });
+        record(kv -> {
+          var unused = kv.put("a", "1", PutOptions.defaults().ifAbsent());
+          assertThrows(
+              PreconditionFailedException.class,
+              () -> kv.put("a", "2", PutOptions.defaults().ifAbsent()));
+          cluster.script((node, request) -> request.hasWrite() ? Reaction.IGNORE : Reaction.SERVE);
+          assertThrows(
+              QuorateException.class, () -> kv.withTimeout(Duration.ofMillis(300)).put("a", "3"));
+        });
     assertEquals(
         """
         {"type":"invoke","f":"cas","key":"a","value":[null,"1"]}
@@ -134,14 +130,13 @@ class RecordHistoryTest {
   @Test
   void recordsExpectedAndActualVersions() throws IOException {
     var history =
-        record(
-            kv -> {
-              var first = kv.put("a", "1");
-              var ifFirst = PutOptions.defaults().ifVersion(first.version());
-              var second = kv.put("a", "2", ifFirst);
-              assertThrows(PreconditionFailedException.class, () -> kv.put("a", "3", ifFirst));
-              assertEquals(2, second.version());
-            });
+        record(kv -> {
+          var first = kv.put("a", "1");
+          var ifFirst = PutOptions.defaults().ifVersion(first.version());
+          var second = kv.put("a", "2", ifFirst);
+          assertThrows(PreconditionFailedException.class, () -> kv.put("a", "3", ifFirst));
+          assertEquals(2, second.version());
+        });
     assertEquals(
         """
         {"type":"invoke","f":"write","key":"a","value":"1"}
@@ -160,23 +155,19 @@ class RecordHistoryTest {
    */
   private void unmetConcerns(boolean applied) {
     var unmet = Error.newBuilder().setCode(ErrorCode.CONCERN_NOT_MET).build();
-    cluster.script(
-        (node, request) ->
-            request.hasWrite()
-                ? new Reaction(applied, ResponseMode.REPLY, unmet, 0)
-                : Reaction.SERVE);
+    cluster.script((node, request) ->
+        request.hasWrite() ? new Reaction(applied, ResponseMode.REPLY, unmet, 0) : Reaction.SERVE);
   }
 
   @Test
   void recordsAWriteWithAnUnmetConcernAsOk() throws IOException {
     var history =
-        record(
-            kv -> {
-              var unused = kv.put("a", "1");
-              unmetConcerns(true);
-              assertThrows(ConcernNotMetException.class, () -> kv.put("a", "2"));
-              assertEquals("2", kv.get("a").kv().orElseThrow().value().utf8());
-            });
+        record(kv -> {
+          var unused = kv.put("a", "1");
+          unmetConcerns(true);
+          assertThrows(ConcernNotMetException.class, () -> kv.put("a", "2"));
+          assertEquals("2", kv.get("a").kv().orElseThrow().value().utf8());
+        });
     assertEquals(
         """
         {"type":"invoke","f":"write","key":"a","value":"1"}
@@ -192,15 +183,14 @@ class RecordHistoryTest {
   @Test
   void recordsARejectedWriteAsOkIfTheServerReportsItApplied() throws IOException {
     var history =
-        record(
-            kv -> {
-              var unused = kv.put("lock", "alice");
-              unmetConcerns(false);
-              assertThrows(
-                  ConcernNotMetException.class,
-                  () -> kv.put("lock", "bob", PutOptions.defaults().ifAbsent()));
-              assertEquals("alice", kv.get("lock").kv().orElseThrow().value().utf8());
-            });
+        record(kv -> {
+          var unused = kv.put("lock", "alice");
+          unmetConcerns(false);
+          assertThrows(
+              ConcernNotMetException.class,
+              () -> kv.put("lock", "bob", PutOptions.defaults().ifAbsent()));
+          assertEquals("alice", kv.get("lock").kv().orElseThrow().value().utf8());
+        });
     assertEquals(
         """
         {"type":"invoke","f":"write","key":"lock","value":"alice"}
@@ -221,11 +211,10 @@ class RecordHistoryTest {
             HistoryRecording.to(file()),
             kv -> {
               var once = kv.put("a", "1");
-              cluster.script(
-                  (node, request) ->
-                      request.hasWrite() && sent.getAndIncrement() == 0
-                          ? Reaction.error(ErrorCode.UNAVAILABLE)
-                          : Reaction.SERVE);
+              cluster.script((node, request) ->
+                  request.hasWrite() && sent.getAndIncrement() == 0
+                      ? Reaction.error(ErrorCode.UNAVAILABLE)
+                      : Reaction.SERVE);
               var twice = kv.put("a", "2");
               assertEquals(List.of(1L, 2L), List.of(once.version(), twice.version()));
             });
@@ -236,10 +225,9 @@ class RecordHistoryTest {
   @Test
   void recordsLeaseExpiryAsADeleteOfUnknownOutcome() throws IOException {
     var history =
-        record(
-            kv -> {
-              var unused = kv.put("a", "1", PutOptions.defaults().withLeaseId(7));
-            });
+        record(kv -> {
+          var unused = kv.put("a", "1", PutOptions.defaults().withLeaseId(7));
+        });
     assertEquals(
         """
         {"type":"invoke","f":"write","key":"a","value":"1"}
@@ -300,19 +288,17 @@ class RecordHistoryTest {
   @Test
   void recordsARangeDeleteAsOneOperation() throws IOException {
     var history =
-        record(
-            kv -> {
-              var put = kv.put("a", "1");
-              cluster.script(
-                  (node, request) ->
-                      request.hasWrite() && request.getWrite().getOperation().hasDeleteRange()
-                          ? Reaction.IGNORE
-                          : Reaction.SERVE);
-              assertThrows(
-                  QuorateException.class,
-                  () -> kv.withTimeout(Duration.ofMillis(300)).deleteRange("a", "b"));
-              assertEquals(1, put.version());
-            });
+        record(kv -> {
+          var put = kv.put("a", "1");
+          cluster.script((node, request) ->
+              request.hasWrite() && request.getWrite().getOperation().hasDeleteRange()
+                  ? Reaction.IGNORE
+                  : Reaction.SERVE);
+          assertThrows(
+              QuorateException.class,
+              () -> kv.withTimeout(Duration.ofMillis(300)).deleteRange("a", "b"));
+          assertEquals(1, put.version());
+        });
     assertEquals(
         """
         {"type":"invoke","f":"write","key":"a","value":"1"}

@@ -44,11 +44,8 @@ class ScanTest {
   }
 
   private void script(int page, Reaction reaction) {
-    cluster.script(
-        (node, request) ->
-            request.getRead().hasScan() && pages.incrementAndGet() == page
-                ? reaction
-                : Reaction.SERVE);
+    cluster.script((node, request) ->
+        request.getRead().hasScan() && pages.incrementAndGet() == page ? reaction : Reaction.SERVE);
   }
 
   @Test
@@ -65,11 +62,10 @@ class ScanTest {
 
   @Test
   void retriesOnAnotherNodeWhenOneIsOverloaded() {
-    cluster.script(
-        (node, request) ->
-            request.getRead().hasScan() && node == cluster.node(1)
-                ? Reaction.error(ErrorCode.OVERLOADED)
-                : Reaction.SERVE);
+    cluster.script((node, request) ->
+        request.getRead().hasScan() && node == cluster.node(1)
+            ? Reaction.error(ErrorCode.OVERLOADED)
+            : Reaction.SERVE);
     assertEquals(List.of("a", "b", "c", "d", "e"), scan());
   }
 
@@ -104,12 +100,11 @@ class ScanTest {
       assertEquals("a", cursor.iterator().next().keyString());
     }
     await()
-        .until(
-            () ->
-                cluster.node(1).received().stream()
-                        .filter(request -> request.getRead().getScan().getRelease())
-                        .count()
-                    == 2);
+        .until(() ->
+            cluster.node(1).received().stream()
+                    .filter(request -> request.getRead().getScan().getRelease())
+                    .count()
+                == 2);
   }
 
   @Test

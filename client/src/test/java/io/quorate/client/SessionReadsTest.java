@@ -55,13 +55,12 @@ class SessionReadsTest {
     calls.put(
         "unmet concern",
         () -> assertThrows(ConcernNotMetException.class, this::putWithUnmetConcern));
-    calls.forEach(
-        (name, call) -> {
-          var expected = other.kv().put("elsewhere", name).write().token();
-          call.run();
-          var unused = kv.withConsistency(Consistency.SESSION).get("a");
-          assertTrue(lastRequestedIndex() >= expected.index(), name);
-        });
+    calls.forEach((name, call) -> {
+      var expected = other.kv().put("elsewhere", name).write().token();
+      call.run();
+      var unused = kv.withConsistency(Consistency.SESSION).get("a");
+      assertTrue(lastRequestedIndex() >= expected.index(), name);
+    });
   }
 
   private PutResult putWithUnmetConcern() {

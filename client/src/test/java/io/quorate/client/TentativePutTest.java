@@ -71,11 +71,10 @@ class TentativePutTest {
       single.elect(single.node(1));
       await().until(() -> direct.topology().term() == 2);
       var respond = new CompletableFuture<Reaction>();
-      single.script(
-          (node, request) ->
-              request.getRead().getOptions().hasToken()
-                  ? Reaction.error(ErrorCode.WRITE_LOST)
-                  : respond.join());
+      single.script((node, request) ->
+          request.getRead().getOptions().hasToken()
+              ? Reaction.error(ErrorCode.WRITE_LOST)
+              : respond.join());
       var reads = direct.kv().async();
       var unchecked = reads.withConsistency(Consistency.EVENTUAL).get("a");
       var canceled = reads.get("a");
@@ -90,8 +89,7 @@ class TentativePutTest {
   }
 
   private void failChecksWith(ErrorCode code) {
-    cluster.script(
-        (node, request) ->
-            request.getRead().getOptions().hasToken() ? Reaction.error(code) : Reaction.SERVE);
+    cluster.script((node, request) ->
+        request.getRead().getOptions().hasToken() ? Reaction.error(code) : Reaction.SERVE);
   }
 }

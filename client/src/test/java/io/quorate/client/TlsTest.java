@@ -211,11 +211,10 @@ class TlsTest {
             .discover(false)
             .build()) {
       client.kv().put("a", "1");
-      cluster.script(
-          (target, request) ->
-              lastCaller().equals("Bearer " + next)
-                  ? Reaction.SERVE
-                  : Reaction.error(ErrorCode.UNAUTHENTICATED));
+      cluster.script((target, request) ->
+          lastCaller().equals("Bearer " + next)
+              ? Reaction.SERVE
+              : Reaction.error(ErrorCode.UNAUTHENTICATED));
       var failed = assertThrows(UnauthenticatedException.class, () -> client.kv().put("a", "2"));
       assertEquals(Outcome.NOT_APPLIED, failed.outcome());
 

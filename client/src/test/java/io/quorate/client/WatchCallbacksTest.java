@@ -154,10 +154,9 @@ class WatchCallbacksTest {
     assertInstanceOf(IllegalArgumentException.class, invalid.error());
     var rejected =
         subscribe(
-            all.withExecutor(
-                task -> {
-                  throw new RejectedExecutionException();
-                }));
+            all.withExecutor(task -> {
+              throw new RejectedExecutionException();
+            }));
     assertInstanceOf(RejectedExecutionException.class, rejected.error());
     server.refusal = node -> ErrorCode.CURSOR_EXPIRED;
     assertInstanceOf(CursorExpiredException.class, subscribe(all.resumeAfter("0")).error());

@@ -60,11 +60,8 @@ class WriteOutcomeTest {
    * write requests as {@code others} specifies.
    */
   private void script(Reaction first, Reaction others) {
-    cluster.script(
-        (node, request) ->
-            !isUserWrite(request)
-                ? Reaction.SERVE
-                : writes.getAndIncrement() == 0 ? first : others);
+    cluster.script((node, request) ->
+        !isUserWrite(request) ? Reaction.SERVE : writes.getAndIncrement() == 0 ? first : others);
   }
 
   private long sequencesOf(String key) {
@@ -307,11 +304,10 @@ class WriteOutcomeTest {
 
   @Test
   void writeThatGetsNoSessionIsNotApplied() {
-    cluster.script(
-        (node, request) ->
-            request.getWrite().getOperation().hasOpenSession()
-                ? Reaction.error(ErrorCode.LEADERSHIP_LOST)
-                : Reaction.SERVE);
+    cluster.script((node, request) ->
+        request.getWrite().getOperation().hasOpenSession()
+            ? Reaction.error(ErrorCode.LEADERSHIP_LOST)
+            : Reaction.SERVE);
     try (var fresh = cluster.client().build()) {
       var failed =
           assertThrows(
@@ -325,11 +321,10 @@ class WriteOutcomeTest {
   @Test
   void writeIsNotReportedAsCommittedBecauseItsSessionWas() {
     var available = new AtomicBoolean();
-    cluster.script(
-        (node, request) ->
-            request.getWrite().getOperation().hasOpenSession() && !available.get()
-                ? Reaction.error(ErrorCode.CONCERN_NOT_MET)
-                : Reaction.SERVE);
+    cluster.script((node, request) ->
+        request.getWrite().getOperation().hasOpenSession() && !available.get()
+            ? Reaction.error(ErrorCode.CONCERN_NOT_MET)
+            : Reaction.SERVE);
     try (var fresh = cluster.client().build()) {
       var failed =
           assertThrows(
@@ -357,14 +352,13 @@ class WriteOutcomeTest {
         };
     try (var blockedClient = cluster.client().callbackExecutor(Runnable::run).build()) {
       var unused = blockedClient.kv().put("opens", "the session");
-      cluster.script(
-          (node, request) -> {
-            if (!isUserWrite(request)) {
-              return Reaction.SERVE;
-            }
-            var unusedRead = blockedClient.kv().async().get("a").thenRun(stall);
-            return Reaction.IGNORE;
-          });
+      cluster.script((node, request) -> {
+        if (!isUserWrite(request)) {
+          return Reaction.SERVE;
+        }
+        var unusedRead = blockedClient.kv().async().get("a").thenRun(stall);
+        return Reaction.IGNORE;
+      });
       try {
         var shortTimeoutKv = blockedClient.kv().withTimeout(SHORT_TIMEOUT);
         var write = assertThrows(QuorateException.class, () -> shortTimeoutKv.put("a", "1"));

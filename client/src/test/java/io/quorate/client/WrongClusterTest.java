@@ -81,11 +81,8 @@ class WrongClusterTest {
   @Test
   void writeSentToTheOldClusterStaysUnknown() {
     var oldGroup = cluster.group.id;
-    cluster.script(
-        (node, request) ->
-            request.hasWrite() && cluster.group.id.equals(oldGroup)
-                ? Reaction.IGNORE
-                : Reaction.SERVE);
+    cluster.script((node, request) ->
+        request.hasWrite() && cluster.group.id.equals(oldGroup) ? Reaction.IGNORE : Reaction.SERVE);
     var before = cluster.received().count();
     var put = client.kv().async().put("k", "v");
     await().until(() -> cluster.received().count() > before);

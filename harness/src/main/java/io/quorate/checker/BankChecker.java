@@ -33,21 +33,20 @@ public final class BankChecker implements Checker {
         .skip(1)
         .filter(each -> differs(reads.get(0), each))
         .limit(MAX_VIOLATIONS)
-        .forEach(
-            each ->
-                report.violation(
-                    new Violation(
-                        "bank-total",
-                        null,
-                        List.of(reads.get(0), each),
-                        "%s has a total of %d in %d accounts, but the total was %d in %d accounts on line %d: a transfer was not atomic"
-                            .formatted(
-                                each.describe(),
-                                total(each),
-                                balances(each).size(),
-                                total(reads.get(0)),
-                                balances(reads.get(0)).size(),
-                                reads.get(0).invokeLine()))));
+        .forEach(each ->
+            report.violation(
+                new Violation(
+                    "bank-total",
+                    null,
+                    List.of(reads.get(0), each),
+                    "%s has a total of %d in %d accounts, but the total was %d in %d accounts on line %d: a transfer was not atomic"
+                        .formatted(
+                            each.describe(),
+                            total(each),
+                            balances(each).size(),
+                            total(reads.get(0)),
+                            balances(reads.get(0)).size(),
+                            reads.get(0).invokeLine()))));
     return report.build();
   }
 

@@ -32,15 +32,14 @@ public final class CounterChecker implements Checker {
     var report = new CheckResult.Builder(name());
     history
         .byKey()
-        .forEach(
-            (key, operations) -> {
-              var adds =
-                  operations.stream().filter(each -> each.f().equals(OperationKind.ADD)).toList();
-              if (!adds.isEmpty()) {
-                report.addChecked(operations.size());
-                check(key, adds, operations, report);
-              }
-            });
+        .forEach((key, operations) -> {
+          var adds =
+              operations.stream().filter(each -> each.f().equals(OperationKind.ADD)).toList();
+          if (!adds.isEmpty()) {
+            report.addChecked(operations.size());
+            check(key, adds, operations, report);
+          }
+        });
     return report.build();
   }
 

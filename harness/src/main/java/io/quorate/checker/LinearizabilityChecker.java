@@ -54,14 +54,13 @@ public final class LinearizabilityChecker implements Checker {
     var report = new CheckResult.Builder(name());
     history
         .byKey()
-        .forEach(
-            (key, all) -> {
-              var relevant = SingleKeyOperationSelector.linearizable(all);
-              report.addChecked(relevant.size());
-              if (!relevant.isEmpty()) {
-                check(key, relevant, report);
-              }
-            });
+        .forEach((key, all) -> {
+          var relevant = SingleKeyOperationSelector.linearizable(all);
+          report.addChecked(relevant.size());
+          if (!relevant.isEmpty()) {
+            check(key, relevant, report);
+          }
+        });
     if (history.allDropped()) {
       report.unknown("the recorder dropped operations of too many keys: no key can be checked");
     }

@@ -71,25 +71,24 @@ public final class ListAppendChecker implements Checker {
       if (!transaction.operation.ok()) {
         continue;
       }
-      transaction.appends.forEach(
-          (key, values) -> {
-            var reader = latest.get(key);
-            if (reader == null || !transaction.operation.precedes(reader.operation)) {
-              return;
-            }
-            var observed = seen.computeIfAbsent(key, absent -> new HashSet<>(orders.order(key)));
-            for (var value : values) {
-              if (!observed.contains(value) && reported.add(new Element(key, value))) {
-                report.violation(
-                    new Violation(
-                        "lost-write",
-                        key,
-                        List.of(transaction.operation, reader.operation),
-                        "%s was acknowledged, but no read of %s observed %s, not even %s, which began later"
-                            .formatted(transaction.describe(), key, value, reader.describe())));
-              }
-            }
-          });
+      transaction.appends.forEach((key, values) -> {
+        var reader = latest.get(key);
+        if (reader == null || !transaction.operation.precedes(reader.operation)) {
+          return;
+        }
+        var observed = seen.computeIfAbsent(key, absent -> new HashSet<>(orders.order(key)));
+        for (var value : values) {
+          if (!observed.contains(value) && reported.add(new Element(key, value))) {
+            report.violation(
+                new Violation(
+                    "lost-write",
+                    key,
+                    List.of(transaction.operation, reader.operation),
+                    "%s was acknowledged, but no read of %s observed %s, not even %s, which began later"
+                        .formatted(transaction.describe(), key, value, reader.describe())));
+          }
+        }
+      });
     }
   }
 
@@ -152,15 +151,14 @@ public final class ListAppendChecker implements Checker {
     transactions.forEach(each -> numbers.put(each, numbers.size()));
     var graph = new DependencyGraph(transactions.size());
     var unobservedWriters = unobservedWriters(transactions, orders);
-    unobservedWriters.forEach(
-        (key, writers) -> {
-          var order = writers(key, orders.order(key), orders, numbers);
-          for (var i = 1; i < order.size(); i++) {
-            add(graph, order.get(i - 1), order.get(i), Kind.WW);
-          }
-          var last = order.isEmpty() ? null : order.get(order.size() - 1);
-          writers.forEach(each -> add(graph, last, numbers.get(each), Kind.WW));
-        });
+    unobservedWriters.forEach((key, writers) -> {
+      var order = writers(key, orders.order(key), orders, numbers);
+      for (var i = 1; i < order.size(); i++) {
+        add(graph, order.get(i - 1), order.get(i), Kind.WW);
+      }
+      var last = order.isEmpty() ? null : order.get(order.size() - 1);
+      writers.forEach(each -> add(graph, last, numbers.get(each), Kind.WW));
+    });
     for (var transaction : transactions) {
       var reader = numbers.get(transaction);
       for (var read : transaction.reads) {
@@ -195,14 +193,13 @@ public final class ListAppendChecker implements Checker {
     var seen = new HashMap<String, Set<Object>>();
     var unobservedWriters = new HashMap<String, List<AppendTransaction>>();
     for (var transaction : transactions) {
-      transaction.appends.forEach(
-          (key, values) -> {
-            var known = seen.computeIfAbsent(key, absent -> new HashSet<>(orders.order(key)));
-            var writers = unobservedWriters.computeIfAbsent(key, absent -> new ArrayList<>());
-            if (transaction.operation.ok() && values.stream().noneMatch(known::contains)) {
-              writers.add(transaction);
-            }
-          });
+      transaction.appends.forEach((key, values) -> {
+        var known = seen.computeIfAbsent(key, absent -> new HashSet<>(orders.order(key)));
+        var writers = unobservedWriters.computeIfAbsent(key, absent -> new ArrayList<>());
+        if (transaction.operation.ok() && values.stream().noneMatch(known::contains)) {
+          writers.add(transaction);
+        }
+      });
     }
     return unobservedWriters;
   }

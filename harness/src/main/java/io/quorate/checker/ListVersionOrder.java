@@ -35,17 +35,16 @@ final class ListVersionOrder {
   }
 
   private void addWriter(AppendTransaction transaction) {
-    transaction.appends.forEach(
-        (key, values) -> {
-          for (var value : values) {
-            var other = writers.putIfAbsent(new Element(key, value), transaction);
-            if (other != null) {
-              report.unknown(
-                  "%s and %s both append %s to %s: elements must be unique to be checked"
-                      .formatted(other.describe(), transaction.describe(), value, key));
-            }
-          }
-        });
+    transaction.appends.forEach((key, values) -> {
+      for (var value : values) {
+        var other = writers.putIfAbsent(new Element(key, value), transaction);
+        if (other != null) {
+          report.unknown(
+              "%s and %s both append %s to %s: elements must be unique to be checked"
+                  .formatted(other.describe(), transaction.describe(), value, key));
+        }
+      }
+    });
   }
 
   private void checkReads(AppendTransaction transaction) {

@@ -22,9 +22,8 @@ public final class LostWriteChecker implements Checker {
     var report = new CheckResult.Builder(name());
     history
         .byKey()
-        .forEach(
-            (key, operations) ->
-                check(key, SingleKeyOperationSelector.linearizable(operations), report));
+        .forEach((key, operations) ->
+            check(key, SingleKeyOperationSelector.linearizable(operations), report));
     return report.build();
   }
 
@@ -41,12 +40,11 @@ public final class LostWriteChecker implements Checker {
       }
       var seenLater =
           operations.stream()
-              .anyMatch(
-                  each ->
-                      each.f().equals(OperationKind.READ)
-                          && each.ok()
-                          && read.precedes(each)
-                          && !acknowledged.isOlder(each, missed));
+              .anyMatch(each ->
+                  each.f().equals(OperationKind.READ)
+                      && each.ok()
+                      && read.precedes(each)
+                      && !acknowledged.isOlder(each, missed));
       report.violation(
           new Violation(
               seenLater ? "stale-read" : "lost-write",

@@ -50,11 +50,10 @@ public final class MutualExclusionChecker implements Checker {
     var report = new CheckResult.Builder(name());
     history
         .byKey()
-        .forEach(
-            (key, operations) -> {
-              checkExclusion(key, operations, report);
-              checkFencedWrites(key, operations, report);
-            });
+        .forEach((key, operations) -> {
+          checkExclusion(key, operations, report);
+          checkFencedWrites(key, operations, report);
+        });
     return report.build();
   }
 

@@ -123,11 +123,10 @@ final class RegisterHistory {
 
   private static boolean isVersioned(List<Operation> acknowledged) {
     return acknowledged.stream()
-        .allMatch(
-            each ->
-                each.f().equals(OperationKind.DELETE)
-                    || (each.f().equals(OperationKind.READ) && each.result() == null)
-                    || (each.version() != null && !observesValue(each)));
+        .allMatch(each ->
+            each.f().equals(OperationKind.DELETE)
+                || (each.f().equals(OperationKind.READ) && each.result() == null)
+                || (each.version() != null && !observesValue(each)));
   }
 
   /**
@@ -230,15 +229,14 @@ final class RegisterHistory {
     var indeterminate = new ArrayList<>(writers.indeterminateDeletes());
     writers
         .byVersion()
-        .forEach(
-            (version, writer) -> {
-              ids.put(version, ids.size() + 1);
-              ranks.put(writer, ranks.size());
-              versionOf.put(writer, version);
-              if (!writer.ok()) {
-                indeterminate.add(writer);
-              }
-            });
+        .forEach((version, writer) -> {
+          ids.put(version, ids.size() + 1);
+          ranks.put(writer, ranks.size());
+          versionOf.put(writer, version);
+          if (!writer.ok()) {
+            indeterminate.add(writer);
+          }
+        });
     indeterminate.sort(Comparator.comparingLong(Operation::invokedAt));
     var encoder =
         new StateEncoder(ids.size() + 1) {
@@ -312,9 +310,8 @@ final class RegisterHistory {
         };
     var ranks = new IdentityHashMap<Operation, Integer>();
     acknowledged.stream()
-        .filter(
-            each ->
-                each.mutates() && each.version() != null && !each.f().equals(OperationKind.DELETE))
+        .filter(each ->
+            each.mutates() && each.version() != null && !each.f().equals(OperationKind.DELETE))
         .sorted(Comparator.comparing(each -> Objects.requireNonNull(each.version())))
         .forEach(each -> ranks.put(each, ranks.size()));
     return new RegisterHistory(

@@ -32,12 +32,11 @@ public final class SessionGuaranteeChecker implements Checker {
     var report = new CheckResult.Builder(name());
     history
         .byKey()
-        .forEach(
-            (key, all) -> {
-              var operations = SingleKeyOperationSelector.of(all);
-              var writers = new WriteOrder(operations);
-              bySession(operations).values().forEach(each -> check(key, each, writers, report));
-            });
+        .forEach((key, all) -> {
+          var operations = SingleKeyOperationSelector.of(all);
+          var writers = new WriteOrder(operations);
+          bySession(operations).values().forEach(each -> check(key, each, writers, report));
+        });
     return report.build();
   }
 
@@ -56,11 +55,10 @@ public final class SessionGuaranteeChecker implements Checker {
     report.addChecked(session.size());
     var reads =
         session.stream()
-            .filter(
-                each ->
-                    each.f().equals(OperationKind.READ)
-                        && (SingleKeyOperationSelector.hasConsistency(each, "session")
-                            || SingleKeyOperationSelector.hasConsistency(each, "linearizable")))
+            .filter(each ->
+                each.f().equals(OperationKind.READ)
+                    && (SingleKeyOperationSelector.hasConsistency(each, "session")
+                        || SingleKeyOperationSelector.hasConsistency(each, "linearizable")))
             .sorted(Comparator.comparingLong(Operation::invokedAt))
             .toList();
     session.sort(Comparator.comparingLong(Operation::returnedAt));

@@ -103,13 +103,12 @@ public final class WatchChecker implements Checker {
 
   private static List<Event> events(Operation batch) {
     return rows(batch.result()).stream()
-        .map(
-            row ->
-                new Event(
-                    (Long) row.get(0),
-                    new Change((String) row.get(1), row.get(2)),
-                    (Boolean) row.get(3),
-                    batch))
+        .map(row ->
+            new Event(
+                (Long) row.get(0),
+                new Change((String) row.get(1), row.get(2)),
+                (Boolean) row.get(3),
+                batch))
         .toList();
   }
 

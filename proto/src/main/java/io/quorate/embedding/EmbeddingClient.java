@@ -210,25 +210,23 @@ public final class EmbeddingClient {
     HttpResponse.BodyHandler<String> limited =
         info ->
             HttpResponse.BodySubscribers.mapping(
-                HttpResponse.BodySubscribers.ofByteArrayConsumer(
-                    chunk -> {
-                      if (chunk.isPresent() && body.size() + chunk.get().length > maxBytes) {
-                        result.completeExceptionally(new ResponseTooLargeException());
-                      } else {
-                        chunk.ifPresent(body::writeBytes);
-                      }
-                    }),
+                HttpResponse.BodySubscribers.ofByteArrayConsumer(chunk -> {
+                  if (chunk.isPresent() && body.size() + chunk.get().length > maxBytes) {
+                    result.completeExceptionally(new ResponseTooLargeException());
+                  } else {
+                    chunk.ifPresent(body::writeBytes);
+                  }
+                }),
                 end -> body.toString(UTF_8));
     var exchange = http.sendAsync(request, limited);
     var unused =
-        exchange.whenComplete(
-            (response, failure) -> {
-              if (failure == null) {
-                result.complete(response);
-              } else {
-                result.completeExceptionally(failure);
-              }
-            });
+        exchange.whenComplete((response, failure) -> {
+          if (failure == null) {
+            result.complete(response);
+          } else {
+            result.completeExceptionally(failure);
+          }
+        });
     try {
       return result.get(timeoutMs, TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {

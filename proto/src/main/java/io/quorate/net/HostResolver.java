@@ -75,13 +75,12 @@ public final class HostResolver {
    */
   public Map<String, String> failingNames() {
     var names = new TreeMap<>(failed);
-    running.forEach(
-        (host, lookup) -> {
-          var seconds = lookup.age().elapsed().toSeconds();
-          if (seconds > 0) {
-            names.put(host, "no answer for " + seconds + " s");
-          }
-        });
+    running.forEach((host, lookup) -> {
+      var seconds = lookup.age().elapsed().toSeconds();
+      if (seconds > 0) {
+        names.put(host, "no answer for " + seconds + " s");
+      }
+    });
     return names;
   }
 

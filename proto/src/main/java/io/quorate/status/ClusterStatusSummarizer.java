@@ -49,14 +49,13 @@ public final class ClusterStatusSummarizer {
     status.getNodesList().stream()
         .filter(node -> node.getId().equals(status.getLeader()))
         .min(Comparator.comparing(node -> !node.getReachable()))
-        .ifPresent(
-            leader ->
-                summary
-                    .setPrimaryId(leader.getNodeId())
-                    .setBytesSent(leader.getBytesSent())
-                    .setConnectedReplicas(
-                        (int) replicas.stream().filter(node -> state(node).isConnected()).count())
-                    .setUpToDate(replicas.stream().allMatch(ClusterStatusSummarizer::isUpToDate)));
+        .ifPresent(leader ->
+            summary
+                .setPrimaryId(leader.getNodeId())
+                .setBytesSent(leader.getBytesSent())
+                .setConnectedReplicas(
+                    (int) replicas.stream().filter(node -> state(node).isConnected()).count())
+                .setUpToDate(replicas.stream().allMatch(ClusterStatusSummarizer::isUpToDate)));
     max(replicas, NodeStatus::hasLagMs, NodeStatus::getLagMs).ifPresent(summary::setMaxLagMs);
     max(replicas, NodeStatus::hasLagOperations, NodeStatus::getLagOperations)
         .ifPresent(summary::setMaxLagOperations);

@@ -48,12 +48,11 @@ public final class BearerToken {
    */
   public static BearerToken read(Path file) {
     return parse(Pem.read(file).strip())
-        .orElseThrow(
-            () ->
-                new TlsConfigException(
-                    file
-                        + " does not contain a token; create one with `quorate auth token"
-                        + " create`"));
+        .orElseThrow(() ->
+            new TlsConfigException(
+                file
+                    + " does not contain a token; create one with `quorate auth token"
+                    + " create`"));
   }
 
   /** Returns the public part of the token, 16 hexadecimal digits. */

@@ -100,11 +100,10 @@ public final class Certificates {
   public static boolean needJdkProvider(Collection<X509Certificate> certificates) {
     return certificates.stream()
         .map(X509Certificate::getPublicKey)
-        .anyMatch(
-            key ->
-                key instanceof ECPublicKey ec
-                    ? ec.getParams().getCurve().getField().getFieldSize() > 384
-                    : !key.getAlgorithm().equals("RSA"));
+        .anyMatch(key ->
+            key instanceof ECPublicKey ec
+                ? ec.getParams().getCurve().getField().getFieldSize() > 384
+                : !key.getAlgorithm().equals("RSA"));
   }
 
   private static boolean allows(X509Certificate certificate, KeyPurposeId purpose) {

@@ -88,16 +88,15 @@ public sealed interface Filter {
       return Arrays.stream(values())
           .filter(candidate -> candidate.token.equals(token))
           .findFirst()
-          .orElseThrow(
-              () ->
-                  new InvalidCommandException(
-                      "filter on field \"%s\" has unknown operator \"%s\"; use one of %s"
-                          .formatted(
-                              field,
-                              token,
-                              Arrays.stream(values())
-                                  .map(candidate -> candidate.token)
-                                  .collect(Collectors.joining(", ")))));
+          .orElseThrow(() ->
+              new InvalidCommandException(
+                  "filter on field \"%s\" has unknown operator \"%s\"; use one of %s"
+                      .formatted(
+                          field,
+                          token,
+                          Arrays.stream(values())
+                              .map(candidate -> candidate.token)
+                              .collect(Collectors.joining(", ")))));
     }
   }
 

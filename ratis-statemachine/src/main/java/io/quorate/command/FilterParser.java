@@ -39,13 +39,12 @@ final class FilterParser {
             value
                 .getObject()
                 .getFieldsList()
-                .forEach(
-                    condition ->
-                        parts.add(
-                            parseComparison(
-                                name,
-                                Filter.Operator.of(name, condition.getName()),
-                                condition.getValue())));
+                .forEach(condition ->
+                    parts.add(
+                        parseComparison(
+                            name,
+                            Filter.Operator.of(name, condition.getName()),
+                            condition.getValue())));
           } else {
             parts.add(parseComparison(name, Filter.Operator.EQ, value));
           }

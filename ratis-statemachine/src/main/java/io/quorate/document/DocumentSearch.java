@@ -185,10 +185,8 @@ public final class DocumentSearch {
               .addAllHighlights(excerpts)
               .build();
       hit.getHighlightsList()
-          .forEach(
-              excerpt ->
-                  state.retain(
-                      3L * DecodedSizeEstimator.OBJECT_BYTES * excerpt.getFragmentsCount()));
+          .forEach(excerpt ->
+              state.retain(3L * DecodedSizeEstimator.OBJECT_BYTES * excerpt.getFragmentsCount()));
       size.add(hit, hit.getDocument());
       if (size.isTooLarge()) {
         throw new ResultTooLargeException(

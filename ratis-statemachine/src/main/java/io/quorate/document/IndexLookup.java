@@ -47,11 +47,10 @@ final class IndexLookup {
       return null;
     }
     var ids = new TreeSet<Bytes>();
-    visit(
-        (_, id) -> {
-          context.state.retain(DecodedSizeEstimator.OBJECT_BYTES + id.size());
-          ids.add(id);
-        });
+    visit((_, id) -> {
+      context.state.retain(DecodedSizeEstimator.OBJECT_BYTES + id.size());
+      ids.add(id);
+    });
     return ids;
   }
 

@@ -184,12 +184,11 @@ public final class IndexMaintenance {
           chunk.add(key, value.bytes());
           return true;
         });
-    chunk.records.forEach(
-        (key, id) ->
-            batch.delete(
-                ColumnFamily.DOCUMENT,
-                key,
-                batch.hasher().compute(ColumnFamily.DOCUMENT, key, id.array())));
+    chunk.records.forEach((key, id) ->
+        batch.delete(
+            ColumnFamily.DOCUMENT,
+            key,
+            batch.hasher().compute(ColumnFamily.DOCUMENT, key, id.array())));
     return chunk.next;
   }
 

@@ -55,15 +55,14 @@ final class MetadataEditor {
   /** Returns the edited object, with its fields sorted by name. */
   Fields build() {
     var object = Fields.newBuilder();
-    fields.forEach(
-        (name, value) -> {
-          MetadataEditor child = children.get(name);
-          object.addFields(
-              Field.newBuilder()
-                  .setName(name)
-                  .setValue(
-                      child == null ? value : Value.newBuilder().setObject(child.build()).build()));
-        });
+    fields.forEach((name, value) -> {
+      MetadataEditor child = children.get(name);
+      object.addFields(
+          Field.newBuilder()
+              .setName(name)
+              .setValue(
+                  child == null ? value : Value.newBuilder().setObject(child.build()).build()));
+    });
     return object.build();
   }
 }

@@ -438,15 +438,13 @@ final class CommandApplier {
       }
       remainingDeletes = Limits.KEYS_PER_CHUNK;
       OperationResult result =
-          atomically(
-              () -> {
-                var plan = new TransactionPlan(transaction, kv.keys(), batch);
-                return batch.budget().isExhausted()
-                    ? batch.budget().rejection()
-                    : plan.run(
-                        Limits.TRANSACTION_BYTES,
-                        (step, _) -> executeStep(step, proposed, ordinal));
-              });
+          atomically(() -> {
+            var plan = new TransactionPlan(transaction, kv.keys(), batch);
+            return batch.budget().isExhausted()
+                ? batch.budget().rejection()
+                : plan.run(
+                    Limits.TRANSACTION_BYTES, (step, _) -> executeStep(step, proposed, ordinal));
+          });
       if (result.getTransaction().getSucceeded()) {
         transaction.getReplay().getRequestsList().forEach(this::recordReplayed);
       }

@@ -68,11 +68,10 @@ public class KeySource {
         end,
         (key, stored) -> {
           state.reserveTransient(stored.size());
-          return visitor.test(
-              needsValue ->
-                  needsValue
-                      ? KvRecord.decode(key, stored.bytes(), timeMs)
-                      : KvRecord.withoutValue(key, stored.head(KvRecord.HEADER), timeMs));
+          return visitor.test(needsValue ->
+              needsValue
+                  ? KvRecord.decode(key, stored.bytes(), timeMs)
+                  : KvRecord.withoutValue(key, stored.head(KvRecord.HEADER), timeMs));
         });
   }
 }

@@ -357,11 +357,10 @@ public final class KvTable {
               + chunk.records.size()
               + " keys fit in one operation; nothing was changed, delete it in parts");
     }
-    chunk.records.forEach(
-        (key, stored) -> {
-          batch.setBase(ColumnFamily.KV, key, Hash128.read(stored.array(), 0));
-          removeLoaded(KvRecord.decode(key, stored, batch.timeMs()), false);
-        });
+    chunk.records.forEach((key, stored) -> {
+      batch.setBase(ColumnFamily.KV, key, Hash128.read(stored.array(), 0));
+      removeLoaded(KvRecord.decode(key, stored, batch.timeMs()), false);
+    });
     var result =
         DeleteRangeResult.newBuilder()
             .setDeleted(chunk.records.size())

@@ -62,11 +62,10 @@ public final class QuorateStateMachine extends BaseStateMachine {
       throws IOException {
     host.starting(server.getDivision(group));
     getLifeCycle()
-        .startAndTransition(
-            () -> {
-              super.initialize(server, group, storage);
-              openEngine();
-            });
+        .startAndTransition(() -> {
+          super.initialize(server, group, storage);
+          openEngine();
+        });
   }
 
   void openEngine() throws IOException {

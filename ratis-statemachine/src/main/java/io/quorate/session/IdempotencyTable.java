@@ -113,13 +113,12 @@ public final class IdempotencyTable {
     return Optional.ofNullable(state.get(ColumnFamily.SESSION, recordKey))
         .map(Stored::decode)
         .filter(stored -> stored.index == index)
-        .map(
-            stored ->
-                RecordedRequest.newBuilder()
-                    .setId(id)
-                    .setRequestHash(ByteString.copyFrom(stored.requestHash.array()))
-                    .setResult(stored.result)
-                    .build());
+        .map(stored ->
+            RecordedRequest.newBuilder()
+                .setId(id)
+                .setRequestHash(ByteString.copyFrom(stored.requestHash.array()))
+                .setResult(stored.result)
+                .build());
   }
 
   private record Stored(long expiresMs, long index, Bytes requestHash, OperationResult result) {

@@ -70,13 +70,12 @@ record ResultRecord(Bytes key, List<Long> sequences, int bytes, Hash128 hash) {
     }
     byte[] bytes = new byte[size];
     ByteBuffer buffer = ByteBuffer.wrap(bytes).putLong(acknowledged);
-    results.forEach(
-        (sequence, result) -> {
-          int length = result.getSerializedSize();
-          buffer.putLong(sequence).putInt(length);
-          write(result, bytes, buffer.position(), length);
-          buffer.position(buffer.position() + length);
-        });
+    results.forEach((sequence, result) -> {
+      int length = result.getSerializedSize();
+      buffer.putLong(sequence).putInt(length);
+      write(result, bytes, buffer.position(), length);
+      buffer.position(buffer.position() + length);
+    });
     return Bytes.wrap(bytes);
   }
 

@@ -346,12 +346,11 @@ public final class Batch implements StateReader {
       boolean written = slot.written;
       Bytes before = slot.value;
       Hash128 hashBefore = slot.hash;
-      undo.push(
-          () -> {
-            slot.written = written;
-            slot.value = before;
-            slot.hash = hashBefore;
-          });
+      undo.push(() -> {
+        slot.written = written;
+        slot.value = before;
+        slot.hash = hashBefore;
+      });
     }
     slot.written = true;
     slot.value = value;

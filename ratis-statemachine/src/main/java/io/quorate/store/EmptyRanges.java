@@ -75,15 +75,14 @@ public final class EmptyRanges {
   /** Accounts for the keys that an entry has stored. Must be called before the next scan. */
   public void update(Batch batch) {
     ranges.values().removeIf(empty -> empty.isEmpty() || empty.asRanges().size() > MAX_RANGES);
-    ranges.forEach(
-        (columnFamily, empty) ->
-            batch.forEachWrite(
-                columnFamily,
-                (key, value) -> {
-                  if (value != null) {
-                    exclude(empty, key);
-                  }
-                }));
+    ranges.forEach((columnFamily, empty) ->
+        batch.forEachWrite(
+            columnFamily,
+            (key, value) -> {
+              if (value != null) {
+                exclude(empty, key);
+              }
+            }));
   }
 
   private static void exclude(RangeSet<Bytes> empty, Bytes key) {

@@ -50,11 +50,10 @@ final class WriteBatchWriter {
    *     one-byte varint
    */
   WriteBatchWriter(Map<ColumnFamily, Integer> families) {
-    families.forEach(
-        (columnFamily, id) -> {
-          this.families.put(columnFamily, id.byteValue());
-          familiesById[id] = columnFamily;
-        });
+    families.forEach((columnFamily, id) -> {
+      this.families.put(columnFamily, id.byteValue());
+      familiesById[id] = columnFamily;
+    });
   }
 
   /** Appends a put to the batch, and returns a handle that encodes the put's offset and length. */

@@ -49,20 +49,15 @@ class CodecTest {
           TestOperations.of(it -> it.getGetRangeBuilder().setLimit(1).setDescending(true)),
           TestOperations.of(
               it -> it.getDeleteRangeBuilder().setComplete(true).setReturnPrevious(true)),
-          TestOperations.of(
-              it ->
-                  it.getPutBuilder()
-                      .setKey(KEY.toByteString())
-                      .setKeepValue(true)
-                      .setKeepLease(true)),
-          TestOperations.of(
-              it ->
-                  it.getTransactionBuilder()
-                      .addThenBuilder()
-                      .getTransactionBuilder()
-                      .addComparesBuilder()
-                      .setEnd(KEY.toByteString())
-                      .setVersion(1)),
+          TestOperations.of(it ->
+              it.getPutBuilder().setKey(KEY.toByteString()).setKeepValue(true).setKeepLease(true)),
+          TestOperations.of(it ->
+              it.getTransactionBuilder()
+                  .addThenBuilder()
+                  .getTransactionBuilder()
+                  .addComparesBuilder()
+                  .setEnd(KEY.toByteString())
+                  .setVersion(1)),
           TestOperations.put(KEY, VALUE),
           TestOperations.put(KEY, Bytes.EMPTY, TestOperations.ABSENT, 9, true),
           TestOperations.put(KEY, VALUE, TestOperations.precondition(false, 2, 3), 0, false),
@@ -132,11 +127,10 @@ class CodecTest {
     var entry = new Entry(10, 20, COMMANDS.stream().map(ProposedCommand::of).toList());
     assertEquals(entry, EntryCodec.decode(EntryCodec.encode(entry)));
     concreteTypes(Command.class)
-        .forEach(
-            kind ->
-                assertTrue(
-                    COMMANDS.stream().anyMatch(kind::isInstance),
-                    kind + " has no example in COMMANDS"));
+        .forEach(kind ->
+            assertTrue(
+                COMMANDS.stream().anyMatch(kind::isInstance),
+                kind + " has no example in COMMANDS"));
     assertEquals(
         EnumSet.allOf(Operation.KindCase.class),
         entry.commands().stream()

@@ -76,12 +76,11 @@ class FilterTest {
               order < 0,
               "$lte",
               order <= 0)
-          .forEach(
-              (operator, expected) ->
-                  assertEquals(
-                      expected,
-                      matches(stored, Map.of(operator, operand)),
-                      stored + operator + operand));
+          .forEach((operator, expected) ->
+              assertEquals(
+                  expected,
+                  matches(stored, Map.of(operator, operand)),
+                  stored + operator + operand));
       for (String operator : List.of("$in", "$nin", "$all")) {
         assertEquals(
             (order == 0) != operator.equals("$nin"),

@@ -312,21 +312,17 @@ class OperationValidatorTest {
     copies.add(message.toBuilder().setUnknownFields(NEWER).build());
     message
         .getAllFields()
-        .forEach(
-            (field, value) -> {
-              if (value instanceof Message child) {
-                withUnknownField(child)
-                    .forEach(it -> copies.add(message.toBuilder().setField(field, it).build()));
-              } else if (value instanceof List<?> list && list.getLast() instanceof Message child) {
-                withUnknownField(child)
-                    .forEach(
-                        it ->
-                            copies.add(
-                                message.toBuilder()
-                                    .setRepeatedField(field, list.size() - 1, it)
-                                    .build()));
-              }
-            });
+        .forEach((field, value) -> {
+          if (value instanceof Message child) {
+            withUnknownField(child)
+                .forEach(it -> copies.add(message.toBuilder().setField(field, it).build()));
+          } else if (value instanceof List<?> list && list.getLast() instanceof Message child) {
+            withUnknownField(child)
+                .forEach(it ->
+                    copies.add(
+                        message.toBuilder().setRepeatedField(field, list.size() - 1, it).build()));
+          }
+        });
     return copies;
   }
 

@@ -256,12 +256,11 @@ class ChangeLogTest extends EngineFixture {
     long written = 4000L * value.length;
     // Files are dropped only after background compaction has moved them out of level 0.
     await()
-        .until(
-            () -> {
-              driver.put("a", "v");
-              driver.engine.flush();
-              return driver.engine.stats().diskBytes() < written / 4;
-            });
+        .until(() -> {
+          driver.put("a", "v");
+          driver.engine.flush();
+          return driver.engine.stats().diskBytes() < written / 4;
+        });
     assertEquals(100, changes(0).size(), 3);
   }
 

@@ -385,9 +385,8 @@ class DocumentModelTest {
           case UNRECOGNIZED -> throw new IllegalArgumentException();
         };
     var before = new TreeMap<String, Documents>();
-    model.forEach(
-        (name, documents) ->
-            before.put(name, new Documents(documents.options, new TreeMap<>(documents.byId))));
+    model.forEach((name, documents) ->
+        before.put(name, new Documents(documents.options, new TreeMap<>(documents.byId))));
     var results = new ArrayList<OperationResult>();
     for (Operation step : OperationInfo.branch(transaction, succeeded)) {
       OperationResult result = execute(step);
@@ -500,12 +499,11 @@ class DocumentModelTest {
             .build();
     var filter = Filter.of(request.getFilter());
     Map<String, Double> scores = new TreeMap<>();
-    documents.byId.forEach(
-        (id, document) -> {
-          if (document.getVectorCount() > 0 && filter.matches(document.getMetadata())) {
-            scores.put(id, score(documents.options.getMetric(), vector, document.getVectorList()));
-          }
-        });
+    documents.byId.forEach((id, document) -> {
+      if (document.getVectorCount() > 0 && filter.matches(document.getMetadata())) {
+        scores.put(id, score(documents.options.getMetric(), vector, document.getVectorList()));
+      }
+    });
     List<Hit> hits = view.search(request, SearchIndex.NONE, () -> {}).getHitsList();
     assertEquals(Math.min(request.getLimit(), scores.size()), hits.size());
     List<Double> best = scores.values().stream().sorted(Comparator.reverseOrder()).toList();

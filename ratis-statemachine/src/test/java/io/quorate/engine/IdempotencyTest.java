@@ -84,11 +84,10 @@ class IdempotencyTest {
   private int storedRecords() {
     var keys = new ArrayList<Bytes>();
     try (StateView view = driver.engine.view()) {
-      return view.read(
-          state -> {
-            state.scan(ColumnFamily.SESSION, Bytes.EMPTY, Bytes.EMPTY, (key, _) -> keys.add(key));
-            return keys.size();
-          });
+      return view.read(state -> {
+        state.scan(ColumnFamily.SESSION, Bytes.EMPTY, Bytes.EMPTY, (key, _) -> keys.add(key));
+        return keys.size();
+      });
     }
   }
 

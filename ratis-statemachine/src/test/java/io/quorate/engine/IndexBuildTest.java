@@ -254,12 +254,11 @@ class IndexBuildTest extends EngineFixture {
 
   private int indexRecords() {
     try (StateView view = driver.engine.view()) {
-      return view.read(
-          state -> {
-            var keys = new ArrayList<Bytes>();
-            state.scanPrefix(ColumnFamily.DOCUMENT, Bytes.utf8("i"), (key, _) -> keys.add(key));
-            return keys.size();
-          });
+      return view.read(state -> {
+        var keys = new ArrayList<Bytes>();
+        state.scanPrefix(ColumnFamily.DOCUMENT, Bytes.utf8("i"), (key, _) -> keys.add(key));
+        return keys.size();
+      });
     }
   }
 }

@@ -443,12 +443,11 @@ final class Model {
     int remaining = limit;
     int deleted = 0;
     var expired = new TreeMap<Long, TreeSet<Long>>();
-    leases.forEach(
-        (id, lease) -> {
-          if (lease.expiresMs <= timeMs) {
-            expired.computeIfAbsent(lease.expiresMs, t -> new TreeSet<>()).add(id);
-          }
-        });
+    leases.forEach((id, lease) -> {
+      if (lease.expiresMs <= timeMs) {
+        expired.computeIfAbsent(lease.expiresMs, t -> new TreeSet<>()).add(id);
+      }
+    });
     for (TreeSet<Long> ids : expired.values()) {
       for (long id : ids) {
         if (remaining > 0) {

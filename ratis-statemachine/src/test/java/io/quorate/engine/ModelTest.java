@@ -78,17 +78,15 @@ class ModelTest {
         assertEquals(
             model.keysOf(lease.leaseId()).size(), lease.keys(), "keys of lease " + lease.leaseId());
       }
-      model.sessions.forEach(
-          (id, session) -> {
-            boolean alive = !session.ended && session.expiresMs > model.timeMs;
-            assertEquals(alive, view.session(id).isPresent(), "session " + id);
-            view.session(id)
-                .ifPresent(
-                    info -> {
-                      assertEquals(session.acknowledged, info.acknowledged());
-                      assertEquals(session.retainedResults(), info.results());
-                    });
-          });
+      model.sessions.forEach((id, session) -> {
+        boolean alive = !session.ended && session.expiresMs > model.timeMs;
+        assertEquals(alive, view.session(id).isPresent(), "session " + id);
+        view.session(id)
+            .ifPresent(info -> {
+              assertEquals(session.acknowledged, info.acknowledged());
+              assertEquals(session.retainedResults(), info.results());
+            });
+      });
       assertTrue(view.scrub().isClean(), () -> "digest: " + view.scrub());
       assertTrue(view.operations() - view.firstChange() < 500, "number of retained changes");
     }

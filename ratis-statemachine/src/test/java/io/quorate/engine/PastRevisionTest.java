@@ -181,12 +181,8 @@ class PastRevisionTest extends EngineFixture {
     assertThrows(
         InvalidCommandException.class,
         () ->
-            TestOperations.of(
-                it ->
-                    it.getTransactionBuilder()
-                        .addThenBuilder()
-                        .getGetRangeBuilder()
-                        .setAtRevision(1)));
+            TestOperations.of(it ->
+                it.getTransactionBuilder().addThenBuilder().getGetRangeBuilder().setAtRevision(1)));
   }
 
   @Test

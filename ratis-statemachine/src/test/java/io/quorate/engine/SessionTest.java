@@ -361,13 +361,12 @@ class SessionTest extends EngineFixture {
   }
 
   private Command replay(long session, long sequence) {
-    return TestOperations.of(
-        it -> {
-          var replay = it.getTransactionBuilder().getReplayBuilder();
-          replay.setEpoch(1).setNextChange(driver.engine.operations() + 1);
-          var request = replay.addRequestsBuilder().setResult(Results.DONE);
-          request.getIdBuilder().setSessionId(session).setSequence(sequence);
-        });
+    return TestOperations.of(it -> {
+      var replay = it.getTransactionBuilder().getReplayBuilder();
+      replay.setEpoch(1).setNextChange(driver.engine.operations() + 1);
+      var request = replay.addRequestsBuilder().setResult(Results.DONE);
+      request.getIdBuilder().setSessionId(session).setSequence(sequence);
+    });
   }
 
   @Test

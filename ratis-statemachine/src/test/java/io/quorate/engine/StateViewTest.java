@@ -124,14 +124,13 @@ class StateViewTest {
             assertEquals(2, results.getFirst().result().getPut().getVersion());
             Thread reader =
                 Thread.ofPlatform()
-                    .start(
-                        () -> {
-                          try (StateView view = driver.engine.view()) {
-                            read.complete(view.get(Bytes.utf8("a")));
-                          } catch (RuntimeException e) {
-                            read.completeExceptionally(e);
-                          }
-                        });
+                    .start(() -> {
+                      try (StateView view = driver.engine.view()) {
+                        read.complete(view.get(Bytes.utf8("a")));
+                      } catch (RuntimeException e) {
+                        read.completeExceptionally(e);
+                      }
+                    });
             // Wait until the reader thread blocks while opening the view. If the read completes
             // instead, it did not wait for the write.
             while (reader.getState() != Thread.State.BLOCKED && !read.isDone()) {

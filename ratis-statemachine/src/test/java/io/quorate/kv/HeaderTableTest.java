@@ -159,11 +159,10 @@ class HeaderTableTest {
   void theLoaderDoesNotRestoreTheOldHeaderOfAnEvictedKey() {
     List<Bytes> keys = collidingKeys();
     try (var table = new HeaderTable(32 * HeaderPage.BYTES)) {
-      table.load(
-          (_, _, _, visitor) -> {
-            keys.forEach(key -> table.update(key, Bytes.wrap(new byte[KvRecord.HEADER + 1])));
-            assertTrue(visitor.visit(keys.getFirst(), new StoredValue(RECORD)));
-          });
+      table.load((_, _, _, visitor) -> {
+        keys.forEach(key -> table.update(key, Bytes.wrap(new byte[KvRecord.HEADER + 1])));
+        assertTrue(visitor.visit(keys.getFirst(), new StoredValue(RECORD)));
+      });
       assertNull(table.find(keys.getFirst()));
     }
   }
@@ -180,12 +179,11 @@ class HeaderTableTest {
   @Test
   void loadingStopsWhenTheTableIsFull() {
     try (var table = new HeaderTable(8 * HeaderPage.BYTES)) {
-      table.load(
-          (_, _, _, visitor) -> {
-            for (int i = 0; visitor.visit(Bytes.utf8("k" + i), new StoredValue(RECORD)); i++) {
-              assertTrue(i < 10_000, "the scan should have been stopped");
-            }
-          });
+      table.load((_, _, _, visitor) -> {
+        for (int i = 0; visitor.visit(Bytes.utf8("k" + i), new StoredValue(RECORD)); i++) {
+          assertTrue(i < 10_000, "the scan should have been stopped");
+        }
+      });
       assertFalse(table.stats().complete());
     }
   }

@@ -63,10 +63,9 @@ class KvCacheTest {
     }
     long cached =
         IntStream.range(0, 100_000)
-            .filter(
-                i ->
-                    cache.find(Bytes.utf8(String.format(Locale.ROOT, "key/%010d", i)), 1, ANY_SIZE)
-                        != null)
+            .filter(i ->
+                cache.find(Bytes.utf8(String.format(Locale.ROOT, "key/%010d", i)), 1, ANY_SIZE)
+                    != null)
             .count();
     assertTrue(cached > 98_000, cached + " of 100000 keys are cached");
   }

@@ -47,14 +47,13 @@ class EmptyRangesTest {
       for (int round = 0; round < 3; round++) {
         put(KEYS / 2 + round, KEYS / 2 + round + 1);
         var transaction =
-            TestOperations.of(
-                it -> {
-                  for (int i = 0; i < 128; i++) {
-                    it.getTransactionBuilder()
-                        .addThenBuilder()
-                        .setGetRange(range(i, KEYS - i, i % 2 == 1, 0));
-                  }
-                });
+            TestOperations.of(it -> {
+              for (int i = 0; i < 128; i++) {
+                it.getTransactionBuilder()
+                    .addThenBuilder()
+                    .setGetRange(range(i, KEYS - i, i % 2 == 1, 0));
+              }
+            });
         OperationResult result = apply(List.of(transaction)).getTransaction().getResults(127);
         assertEquals(round + 1, result.getGetRange().getKvsCount());
       }

@@ -85,10 +85,9 @@ public final class Main {
     // A signal that arrives during startup takes effect once the node exists.
     var created = new CompletableFuture<ServerNode>();
     boolean handlesHangUp =
-        onHangUp(
-            () -> {
-              var _ = created.thenAccept(ServerNode::reload);
-            });
+        onHangUp(() -> {
+          var _ = created.thenAccept(ServerNode::reload);
+        });
     NodeConfig config;
     try {
       config = NodeConfig.load(file, System.getenv(), overrides, ProcessMemory.ofThisProcess());

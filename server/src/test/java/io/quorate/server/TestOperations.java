@@ -43,18 +43,16 @@ public final class TestOperations {
       long leaseId,
       boolean returnPrevious,
       long ttlMs) {
-    return of(
-        operation -> {
-          var put =
-              operation.getPutBuilder().setKey(key.toByteString()).setValue(value.toByteString());
-          put.setLeaseId(leaseId).setReturnPrevious(returnPrevious);
-          if (!precondition.equals(NONE)) {
-            put.setPrecondition(precondition);
-          }
-          if (ttlMs != 0) {
-            put.setTtlMs(ttlMs);
-          }
-        });
+    return of(operation -> {
+      var put = operation.getPutBuilder().setKey(key.toByteString()).setValue(value.toByteString());
+      put.setLeaseId(leaseId).setReturnPrevious(returnPrevious);
+      if (!precondition.equals(NONE)) {
+        put.setPrecondition(precondition);
+      }
+      if (ttlMs != 0) {
+        put.setTtlMs(ttlMs);
+      }
+    });
   }
 
   public static ClientOperation delete(Bytes key) {
@@ -63,31 +61,28 @@ public final class TestOperations {
 
   public static ClientOperation delete(
       Bytes key, Precondition precondition, boolean returnPrevious) {
-    return of(
-        it ->
-            it.getDeleteBuilder()
-                .setKey(key.toByteString())
-                .setPrecondition(precondition)
-                .setReturnPrevious(returnPrevious));
+    return of(it ->
+        it.getDeleteBuilder()
+            .setKey(key.toByteString())
+            .setPrecondition(precondition)
+            .setReturnPrevious(returnPrevious));
   }
 
   public static ClientOperation deleteRange(Bytes start, Bytes end, int limit) {
-    return of(
-        it ->
-            it.getDeleteRangeBuilder()
-                .setStart(start.toByteString())
-                .setEnd(end.toByteString())
-                .setLimit(limit));
+    return of(it ->
+        it.getDeleteRangeBuilder()
+            .setStart(start.toByteString())
+            .setEnd(end.toByteString())
+            .setLimit(limit));
   }
 
   public static ClientOperation transaction(
       List<Compare> compares, List<ClientOperation> then, List<ClientOperation> otherwise) {
-    return of(
-        it ->
-            it.getTransactionBuilder()
-                .addAllCompares(compares)
-                .addAllThen(then.stream().map(ClientOperation::operation).toList())
-                .addAllOtherwise(otherwise.stream().map(ClientOperation::operation).toList()));
+    return of(it ->
+        it.getTransactionBuilder()
+            .addAllCompares(compares)
+            .addAllThen(then.stream().map(ClientOperation::operation).toList())
+            .addAllOtherwise(otherwise.stream().map(ClientOperation::operation).toList()));
   }
 
   public static ClientOperation grantLease(long leaseId, long ttlMs) {
@@ -116,14 +111,13 @@ public final class TestOperations {
 
   public static ClientOperation alterCollection(
       String name, List<String> add, List<String> drop, @Nullable EmbedderConfig embedder) {
-    return of(
-        operation -> {
-          var alter = operation.getAlterCollectionBuilder().setName(name);
-          alter.addAllAddIndexes(add).addAllDropIndexes(drop);
-          if (embedder != null) {
-            alter.setEmbedder(embedder);
-          }
-        });
+    return of(operation -> {
+      var alter = operation.getAlterCollectionBuilder().setName(name);
+      alter.addAllAddIndexes(add).addAllDropIndexes(drop);
+      if (embedder != null) {
+        alter.setEmbedder(embedder);
+      }
+    });
   }
 
   public static ClientOperation dropCollection(String name) {
@@ -132,12 +126,11 @@ public final class TestOperations {
 
   public static ClientOperation putDocuments(
       String collection, List<Document> documents, Precondition precondition) {
-    return of(
-        it ->
-            it.getPutDocumentsBuilder()
-                .setCollection(collection)
-                .addAllDocuments(documents)
-                .setPrecondition(precondition));
+    return of(it ->
+        it.getPutDocumentsBuilder()
+            .setCollection(collection)
+            .addAllDocuments(documents)
+            .setPrecondition(precondition));
   }
 
   public static ClientOperation deleteDocuments(
@@ -151,14 +144,13 @@ public final class TestOperations {
       Precondition precondition,
       Fields filter,
       boolean partial) {
-    return of(
-        it ->
-            it.getDeleteDocumentsBuilder()
-                .setCollection(collection)
-                .addAllIds(ids)
-                .setPrecondition(precondition)
-                .setFilter(filter)
-                .setPartial(partial));
+    return of(it ->
+        it.getDeleteDocumentsBuilder()
+            .setCollection(collection)
+            .addAllIds(ids)
+            .setPrecondition(precondition)
+            .setFilter(filter)
+            .setPartial(partial));
   }
 
   public static ClientOperation updateDocuments(
@@ -167,13 +159,12 @@ public final class TestOperations {
       Fields set,
       List<String> unset,
       Precondition precondition) {
-    return of(
-        it ->
-            it.getUpdateDocumentsBuilder()
-                .setCollection(collection)
-                .addAllIds(ids)
-                .setSet(set)
-                .addAllUnset(unset)
-                .setPrecondition(precondition));
+    return of(it ->
+        it.getUpdateDocumentsBuilder()
+            .setCollection(collection)
+            .addAllIds(ids)
+            .setSet(set)
+            .addAllUnset(unset)
+            .setPrecondition(precondition));
   }
 }

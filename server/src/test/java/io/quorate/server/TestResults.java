@@ -25,23 +25,21 @@ public final class TestResults {
 
   public static OperationResult put(
       long version, long createRevision, @Nullable KeyValue previous) {
-    return of(
-        result -> {
-          var put = result.getPutBuilder().setVersion(version).setCreateRevision(createRevision);
-          if (previous != null) {
-            put.setPrevious(previous.toProto());
-          }
-        });
+    return of(result -> {
+      var put = result.getPutBuilder().setVersion(version).setCreateRevision(createRevision);
+      if (previous != null) {
+        put.setPrevious(previous.toProto());
+      }
+    });
   }
 
   public static OperationResult get(@Nullable KeyValue record) {
-    return of(
-        result -> {
-          var get = result.getGetBuilder().setFound(record != null);
-          if (record != null) {
-            get.setKv(record.toProto());
-          }
-        });
+    return of(result -> {
+      var get = result.getGetBuilder().setFound(record != null);
+      if (record != null) {
+        get.setKv(record.toProto());
+      }
+    });
   }
 
   public static OperationResult transaction(boolean succeeded, List<OperationResult> results) {
@@ -50,12 +48,11 @@ public final class TestResults {
 
   public static OperationResult rejected(
       ErrorCode code, String message, long version, long revision) {
-    return of(
-        it ->
-            it.getRejectedBuilder()
-                .setCode(code)
-                .setMessage(message)
-                .setCurrentVersion(version)
-                .setCurrentRevision(revision));
+    return of(it ->
+        it.getRejectedBuilder()
+            .setCode(code)
+            .setMessage(message)
+            .setCurrentVersion(version)
+            .setCurrentRevision(revision));
   }
 }

@@ -79,13 +79,12 @@ public final class WatchLoad implements LoadDriver {
                 new LoadRun.Times(settle, seconds, TIMEOUT))
             .run(
                 new CountDownLatch(1),
-                cpu.andThen(
-                    second -> {
-                      if (second.number() == settle) latencies.reset();
-                      if (second.number() == settle + seconds) {
-                        latencies.getIntervalHistogramInto(events);
-                      }
-                    }));
+                cpu.andThen(second -> {
+                  if (second.number() == settle) latencies.reset();
+                  if (second.number() == settle + seconds) {
+                    latencies.getIntervalHistogramInto(events);
+                  }
+                }));
     if (number > 0 && (report.partial() || events.getTotalCount() == 0)) {
       throw new IllegalStateException(
           "too few events arrived in round %d: %s".formatted(number, report.errorsByCode()));

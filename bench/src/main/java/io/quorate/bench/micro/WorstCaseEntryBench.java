@@ -71,13 +71,12 @@ public final class WorstCaseEntryBench {
       }
     }
     System.out.printf("%-56s %9s %9s  %s%n", "entry", "median ms", "max ms", "last result");
-    millis.forEach(
-        (name, times) -> {
-          Collections.sort(times);
-          System.out.printf(
-              "%-56s %9.1f %9.1f  %s%n",
-              name, times.get(times.size() / 2), times.getLast(), outcomes.get(name));
-        });
+    millis.forEach((name, times) -> {
+      Collections.sort(times);
+      System.out.printf(
+          "%-56s %9.1f %9.1f  %s%n",
+          name, times.get(times.size() / 2), times.getLast(), outcomes.get(name));
+    });
   }
 
   private void indexedDocuments() {
@@ -136,12 +135,11 @@ public final class WorstCaseEntryBench {
     engine.flush();
     measure(
         "update: a document of 80,000 fields",
-        operation(
-            it ->
-                it.getUpdateDocumentsBuilder()
-                    .setCollection("u")
-                    .addAllIds(ids(100, 101))
-                    .addUnset("x")));
+        operation(it ->
+            it.getUpdateDocumentsBuilder()
+                .setCollection("u")
+                .addAllIds(ids(100, 101))
+                .addUnset("x")));
     var filter = Fields.newBuilder();
     var alternatives = filter.addFieldsBuilder().setName("$or").getValueBuilder().getListBuilder();
     for (int i = 0; i < Filter.MAX_SUBSTRING_SEARCHES; i++) {
@@ -237,13 +235,12 @@ public final class WorstCaseEntryBench {
   }
 
   private static Command delete(String collection, int from, int to, Fields filter) {
-    return operation(
-        it ->
-            it.getDeleteDocumentsBuilder()
-                .setCollection(collection)
-                .addAllIds(ids(from, to))
-                .setFilter(filter)
-                .setPartial(true));
+    return operation(it ->
+        it.getDeleteDocumentsBuilder()
+            .setCollection(collection)
+            .addAllIds(ids(from, to))
+            .setFilter(filter)
+            .setPartial(true));
   }
 
   private static Fields noMatch(int fields) {

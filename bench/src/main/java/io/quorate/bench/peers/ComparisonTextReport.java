@@ -112,33 +112,29 @@ final class ComparisonTextReport {
                         Compared::mode,
                         TreeMap::new,
                         flatMapping(it -> it.quorate().stream(), toList()))));
-    rows.forEach(
-        (row, modes) -> {
-          if (modes.size() < 2) return;
-          var first = modes.firstEntry();
-          var baseline = MedianAndRange.of(first.getValue(), BenchmarkRoundResult::p50).median();
-          var medians = new StringJoiner(", ");
-          modes.forEach(
-              (mode, rounds) ->
-                  medians.add(
-                      "%s %s ms (%.2fx)"
-                          .formatted(
-                              mode.configName(),
-                              millis(rounds, BenchmarkRoundResult::p50),
-                              MedianAndRange.of(rounds, BenchmarkRoundResult::p50).median()
-                                  / baseline)));
-          text.append("Quorate's P50 in %s: %s.\n".formatted(row, medians));
-        });
+    rows.forEach((row, modes) -> {
+      if (modes.size() < 2) return;
+      var first = modes.firstEntry();
+      var baseline = MedianAndRange.of(first.getValue(), BenchmarkRoundResult::p50).median();
+      var medians = new StringJoiner(", ");
+      modes.forEach((mode, rounds) ->
+          medians.add(
+              "%s %s ms (%.2fx)"
+                  .formatted(
+                      mode.configName(),
+                      millis(rounds, BenchmarkRoundResult::p50),
+                      MedianAndRange.of(rounds, BenchmarkRoundResult::p50).median() / baseline)));
+      text.append("Quorate's P50 in %s: %s.\n".formatted(row, medians));
+    });
   }
 
   private static void meanings(List<StoreComparisonResult> results, StringBuilder text) {
     var meanings = new TreeMap<String, TreeSet<BenchmarkCase>>();
     compared(results)
-        .forEach(
-            it ->
-                meanings
-                    .computeIfAbsent(it.peer() + ": " + it.meaning(), key -> new TreeSet<>())
-                    .add(it.row()));
+        .forEach(it ->
+            meanings
+                .computeIfAbsent(it.peer() + ": " + it.meaning(), key -> new TreeSet<>())
+                .add(it.row()));
     meanings.forEach((meaning, rows) -> text.append("%s %s\n".formatted(meaning, rows)));
   }
 
@@ -172,16 +168,15 @@ final class ComparisonTextReport {
 
   private static void errors(List<StoreComparisonResult> results, StringBuilder text) {
     compared(results)
-        .forEach(
-            it -> {
-              var quorateValue = BenchmarkRoundResult.errors(it.quorate());
-              var peerValue = BenchmarkRoundResult.errors(it.peerRounds());
-              if (quorateValue + peerValue > 0) {
-                text.append(
-                    "Errors in %s with %s: Quorate %,d, the peer %,d.\n"
-                        .formatted(it.row(), opponent(it), quorateValue, peerValue));
-              }
-            });
+        .forEach(it -> {
+          var quorateValue = BenchmarkRoundResult.errors(it.quorate());
+          var peerValue = BenchmarkRoundResult.errors(it.peerRounds());
+          if (quorateValue + peerValue > 0) {
+            text.append(
+                "Errors in %s with %s: Quorate %,d, the peer %,d.\n"
+                    .formatted(it.row(), opponent(it), quorateValue, peerValue));
+          }
+        });
   }
 
   private static void failures(List<StoreComparisonResult> results, StringBuilder text) {

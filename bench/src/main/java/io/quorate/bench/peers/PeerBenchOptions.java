@@ -141,14 +141,13 @@ record PeerBenchOptions(
     return modes.stream()
         .filter(mode -> mode.configName().equals(name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "unknown mode \"%s\"; expected one of %s"
-                        .formatted(
-                            name,
-                            String.join(
-                                ",", modes.stream().map(ReplicationMode::configName).toList()))));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "unknown mode \"%s\"; expected one of %s"
+                    .formatted(
+                        name,
+                        String.join(
+                            ",", modes.stream().map(ReplicationMode::configName).toList()))));
   }
 
   private static KeyDistribution distribution(String name) {

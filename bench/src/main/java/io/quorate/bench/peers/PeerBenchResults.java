@@ -60,9 +60,8 @@ final class PeerBenchResults {
 
   String text() {
     var text = new StringBuilder().append(versions).append('\n');
-    comparisons.forEach(
-        (keys, results) ->
-            text.append('\n').append(keys).append('\n').append(ComparisonTextReport.of(results)));
+    comparisons.forEach((keys, results) ->
+        text.append('\n').append(keys).append('\n').append(ComparisonTextReport.of(results)));
     summaries.forEach(summary -> text.append(summary).append('\n'));
     aborts.forEach(reason -> text.append("ABORTED: ").append(reason).append('\n'));
     return text.toString();

@@ -107,13 +107,12 @@ public final class QueryBench {
               .add(micros(store.getValue(), ROUND_SECONDS, query));
         }
       }
-      samples.forEach(
-          (store, micros) -> {
-            var text = MedianAndRange.of(micros, Double::doubleValue).text();
-            System.out.printf("%-12s %-12s %s microseconds%n", query, store, text);
-            rows.add(
-                Json.fields().add("query", query.name()).add("store", store).add("micros", micros));
-          });
+      samples.forEach((store, micros) -> {
+        var text = MedianAndRange.of(micros, Double::doubleValue).text();
+        System.out.printf("%-12s %-12s %s microseconds%n", query, store, text);
+        rows.add(
+            Json.fields().add("query", query.name()).add("store", store).add("micros", micros));
+      });
     }
     if (json != null) ResultFile.write(json, results.add("results", rows));
   }

@@ -26,13 +26,12 @@ record QuorateLockContender(ManagedChannel channel, long lease) implements LockC
     var client = QuorateClient.builder().connectionString("quorate://" + leader).build();
     var leases = client.leases();
     var contenders =
-        Stream.generate(
-                () ->
-                    new QuorateLockContender(
-                        Grpc.newChannelBuilder(leader, InsecureChannelCredentials.create())
-                            .directExecutor()
-                            .build(),
-                        leases.grant(Duration.ofSeconds(LEASE_SECONDS)).id()))
+        Stream.generate(() ->
+                new QuorateLockContender(
+                    Grpc.newChannelBuilder(leader, InsecureChannelCredentials.create())
+                        .directExecutor()
+                        .build(),
+                    leases.grant(Duration.ofSeconds(LEASE_SECONDS)).id()))
             .limit(count)
             .toList();
     return new ClientPool(
@@ -54,10 +53,9 @@ record QuorateLockContender(ManagedChannel channel, long lease) implements LockC
             .setWaitMs(2_000 * TIMEOUT_SECONDS);
     var reply = new Reply<AcquireLockReply>();
     stub().acquire(request.build(), reply);
-    return reply.thenAccept(
-        granted -> {
-          if (!granted.getAcquired()) throw new IllegalStateException("the lock was not granted");
-        });
+    return reply.thenAccept(granted -> {
+      if (!granted.getAcquired()) throw new IllegalStateException("the lock was not granted");
+    });
   }
 
   @Override

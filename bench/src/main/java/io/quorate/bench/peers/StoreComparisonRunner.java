@@ -265,13 +265,12 @@ final class StoreComparisonRunner implements AutoCloseable {
         each.getValue().add(side.driver().warmUp(interval, side.store().processes()));
       }
     }
-    warmUps.forEach(
-        (side, warmUp) ->
-            report(
-                "warm_ups",
-                side.store(),
-                keys.json().add("row", row.toString()).addAll(warmUp.json()),
-                "warm-up of %s with %,d keys: %s".formatted(row, keys.count(), warmUp)));
+    warmUps.forEach((side, warmUp) ->
+        report(
+            "warm_ups",
+            side.store(),
+            keys.json().add("row", row.toString()).addAll(warmUp.json()),
+            "warm-up of %s with %,d keys: %s".formatted(row, keys.count(), warmUp)));
   }
 
   private BenchmarkRoundResult round(

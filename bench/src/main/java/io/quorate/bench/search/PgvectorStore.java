@@ -99,16 +99,15 @@ final class PgvectorStore implements VectorStore {
   @Override
   public String version() throws SQLException, InterruptedException {
     var sql = "SELECT extversion FROM pg_extension WHERE extname = 'vector'";
-    return withConnection(
-        connection -> {
-          try (var statement = connection.createStatement();
-              var rows = statement.executeQuery(sql)) {
-            if (!rows.next()) throw new SQLException("pgvector is not installed");
-            return rows.getString(1)
-                + " on PostgreSQL "
-                + connection.getMetaData().getDatabaseProductVersion();
-          }
-        });
+    return withConnection(connection -> {
+      try (var statement = connection.createStatement();
+          var rows = statement.executeQuery(sql)) {
+        if (!rows.next()) throw new SQLException("pgvector is not installed");
+        return rows.getString(1)
+            + " on PostgreSQL "
+            + connection.getMetaData().getDatabaseProductVersion();
+      }
+    });
   }
 
   void load(VectorDataSet data) throws Exception {
@@ -128,17 +127,16 @@ final class PgvectorStore implements VectorStore {
   private void insert(String table, int firstId, List<float[]> vectors) throws Exception {
     var sql = "INSERT INTO " + table + " VALUES (?, ?::real[]::vector)";
     var _ =
-        withConnection(
-            connection -> {
-              try (var statement = connection.prepareStatement(sql)) {
-                for (var i = 0; i < vectors.size(); i++) {
-                  statement.setInt(1, firstId + i);
-                  statement.setObject(2, vectors.get(i));
-                  statement.addBatch();
-                }
-                return statement.executeBatch();
-              }
-            });
+        withConnection(connection -> {
+          try (var statement = connection.prepareStatement(sql)) {
+            for (var i = 0; i < vectors.size(); i++) {
+              statement.setInt(1, firstId + i);
+              statement.setObject(2, vectors.get(i));
+              statement.addBatch();
+            }
+            return statement.executeBatch();
+          }
+        });
   }
 
   @Override
@@ -150,17 +148,16 @@ final class PgvectorStore implements VectorStore {
   }
 
   private List<Integer> nearest(float[] vector) throws Exception {
-    return withConnection(
-        connection -> {
-          try (var statement = connection.prepareStatement(SEARCH)) {
-            statement.setObject(1, vector);
-            var numbers = new ArrayList<Integer>();
-            try (var rows = statement.executeQuery()) {
-              while (rows.next()) numbers.add(rows.getInt(1));
-            }
-            return numbers;
-          }
-        });
+    return withConnection(connection -> {
+      try (var statement = connection.prepareStatement(SEARCH)) {
+        statement.setObject(1, vector);
+        var numbers = new ArrayList<Integer>();
+        try (var rows = statement.executeQuery()) {
+          while (rows.next()) numbers.add(rows.getInt(1));
+        }
+        return numbers;
+      }
+    });
   }
 
   @Override

@@ -123,16 +123,14 @@ final class QuorateVectorStore implements VectorStore {
     var vectors = CollectionOptions.vectors(data.dimension(), DistanceMetric.COSINE);
     var _ = retry(() -> documents.createIfAbsent(vectors));
     var _ = retry(() -> inserted.createIfAbsent(vectors));
-    data.forEachBatch(
-        (first, batch) -> {
-          if (first % VECTORS_PER_REPORT == 0)
-            ProgressLog.line("quorate: loaded %,d vectors", first);
-          var written = new ArrayList<Document>();
-          for (var vector : batch) {
-            written.add(Document.of(Integer.toString(first + written.size()), vector, Map.of()));
-          }
-          var _ = retry(() -> documents.upsertAll(written));
-        });
+    data.forEachBatch((first, batch) -> {
+      if (first % VECTORS_PER_REPORT == 0) ProgressLog.line("quorate: loaded %,d vectors", first);
+      var written = new ArrayList<Document>();
+      for (var vector : batch) {
+        written.add(Document.of(Integer.toString(first + written.size()), vector, Map.of()));
+      }
+      var _ = retry(() -> documents.upsertAll(written));
+    });
   }
 
   /** Blocks until every node has indexed the data set. */

@@ -162,13 +162,12 @@ public final class VectorSearchBench {
     var micros = LongStream.builder();
     var finder = quorate.withDefaults();
     var recall =
-        data.recall(
-            query -> {
-              var began = System.nanoTime();
-              var found = finder.nearest(query);
-              micros.add((System.nanoTime() - began) / 1_000);
-              return found;
-            });
+        data.recall(query -> {
+          var began = System.nanoTime();
+          var found = finder.nearest(query);
+          micros.add((System.nanoTime() - began) / 1_000);
+          return found;
+        });
     var sorted = micros.build().sorted().toArray();
     report(prefix + "recall_at_10", recall);
     report(prefix + "search_p50_us", sorted[sorted.length / 2]);

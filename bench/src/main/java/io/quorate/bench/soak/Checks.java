@@ -53,13 +53,12 @@ final class Checks {
 
   List<Json.Fields> json() {
     return worst.values().stream()
-        .map(
-            each ->
-                Json.fields()
-                    .add("name", each.name)
-                    .add("value", each.value)
-                    .add(each.isMinimum ? "minimum" : "maximum", each.limit)
-                    .add("passed", each.passed()))
+        .map(each ->
+            Json.fields()
+                .add("name", each.name)
+                .add("value", each.value)
+                .add(each.isMinimum ? "minimum" : "maximum", each.limit)
+                .add("passed", each.passed()))
         .toList();
   }
 }

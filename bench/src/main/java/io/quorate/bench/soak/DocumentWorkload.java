@@ -112,13 +112,12 @@ final class DocumentWorkload implements SoakWorkload {
   /** Returns documents with the given numbers as IDs, and random vectors and texts. */
   static List<Document> documents(IntStream numbers, long step, SplittableRandom random) {
     return numbers
-        .mapToObj(
-            number -> {
-              var vector = new float[DIMENSION];
-              for (var i = 0; i < DIMENSION; i++) vector[i] = (float) random.nextGaussian();
-              var metadata = Map.of("step", step, "text", words(WORDS_PER_TEXT, random));
-              return Document.of(Integer.toString(number), vector, metadata);
-            })
+        .mapToObj(number -> {
+          var vector = new float[DIMENSION];
+          for (var i = 0; i < DIMENSION; i++) vector[i] = (float) random.nextGaussian();
+          var metadata = Map.of("step", step, "text", words(WORDS_PER_TEXT, random));
+          return Document.of(Integer.toString(number), vector, metadata);
+        })
         .toList();
   }
 

@@ -137,10 +137,8 @@ public final class SoakRun {
       SETTINGS.forEach(builder::set);
       // Linux divides the CPU time between sessions, as it would between services. In one session,
       // the single thread of a starting node competes with every thread of the others.
-      builder.site(
-          _ ->
-              new NodePlacement.Location(
-                  "127.0.0.1", PortAllocator.block(), NodeProcess.detached()));
+      builder.site(_ ->
+          new NodePlacement.Location("127.0.0.1", PortAllocator.block(), NodeProcess.detached()));
       builder
           .set("backup.repository", repository.toString())
           .mirror("m1", "n1")
@@ -343,13 +341,11 @@ public final class SoakRun {
         "minute %d: %s in term %d%s", minute, status.role(), status.raft().term(), summary);
     latencies
         .takeInterval()
-        .forEach(
-            (operation, histogram) -> {
-              operations.merge(operation, histogram.getTotalCount(), Long::sum);
-              values.put(
-                  "median of " + operation + ", ms", histogram.getValueAtPercentile(50) / 1e3);
-              values.put("p99 of " + operation + ", ms", histogram.getValueAtPercentile(99) / 1e3);
-            });
+        .forEach((operation, histogram) -> {
+          operations.merge(operation, histogram.getTotalCount(), Long::sum);
+          values.put("median of " + operation + ", ms", histogram.getValueAtPercentile(50) / 1e3);
+          values.put("p99 of " + operation + ", ms", histogram.getValueAtPercentile(99) / 1e3);
+        });
     timeline.add(values);
     save();
   }
@@ -373,12 +369,11 @@ public final class SoakRun {
     document.add(
         "medians",
         timeline.growth().stream()
-            .map(
-                each ->
-                    Json.fields()
-                        .add("series", each.series())
-                        .add("baseline", each.baseline())
-                        .add("last", each.last()))
+            .map(each ->
+                Json.fields()
+                    .add("series", each.series())
+                    .add("baseline", each.baseline())
+                    .add("last", each.last()))
             .toList());
     save();
   }

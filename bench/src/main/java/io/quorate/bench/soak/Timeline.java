@@ -42,12 +42,11 @@ final class Timeline {
   List<Growth> growth() {
     var quarter = minutes / 4;
     return series.entrySet().stream()
-        .map(
-            each ->
-                new Growth(
-                    each.getKey(),
-                    median(each.getValue(), quarter, 2 * quarter),
-                    median(each.getValue(), minutes - quarter, minutes)))
+        .map(each ->
+            new Growth(
+                each.getKey(),
+                median(each.getValue(), quarter, 2 * quarter),
+                median(each.getValue(), minutes - quarter, minutes)))
         .toList();
   }
 

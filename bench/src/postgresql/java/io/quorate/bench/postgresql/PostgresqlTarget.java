@@ -40,35 +40,32 @@ final class PostgresqlTarget implements LoadTarget, AutoCloseable {
 
   @Override
   public CompletableFuture<?> put(byte[] key, byte[] value) {
-    return submit(
-        () -> {
-          put.setBytes(1, key);
-          put.setBytes(2, value);
-          return put.executeUpdate();
-        });
+    return submit(() -> {
+      put.setBytes(1, key);
+      put.setBytes(2, value);
+      return put.executeUpdate();
+    });
   }
 
   @Override
   public CompletableFuture<?> get(byte[] key) {
-    return submit(
-        () -> {
-          get.setBytes(1, key);
-          try (var rows = get.executeQuery()) {
-            return rows.next() ? rows.getBytes(1) : new byte[0];
-          }
-        });
+    return submit(() -> {
+      get.setBytes(1, key);
+      try (var rows = get.executeQuery()) {
+        return rows.next() ? rows.getBytes(1) : new byte[0];
+      }
+    });
   }
 
   private <T> CompletableFuture<T> submit(Callable<T> call) {
     var result = new CompletableFuture<T>();
-    thread.execute(
-        () -> {
-          try {
-            result.complete(call.call());
-          } catch (Exception e) {
-            result.completeExceptionally(e);
-          }
-        });
+    thread.execute(() -> {
+      try {
+        result.complete(call.call());
+      } catch (Exception e) {
+        result.completeExceptionally(e);
+      }
+    });
     return result;
   }
 

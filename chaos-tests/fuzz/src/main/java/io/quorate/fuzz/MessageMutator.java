@@ -50,14 +50,13 @@ final class MessageMutator {
   static void observe(Message response) {
     response
         .getAllFields()
-        .forEach(
-            (field, value) -> {
-              if (OPAQUE_FIELDS.containsValue(field.getName())) {
-                OBSERVED.put(field.getName(), value);
-              } else if (value instanceof Message nested) {
-                observe(nested);
-              }
-            });
+        .forEach((field, value) -> {
+          if (OPAQUE_FIELDS.containsValue(field.getName())) {
+            OBSERVED.put(field.getName(), value);
+          } else if (value instanceof Message nested) {
+            observe(nested);
+          }
+        });
   }
 
   Message mutate(Message message) {

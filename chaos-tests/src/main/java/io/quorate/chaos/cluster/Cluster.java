@@ -320,10 +320,9 @@ public final class Cluster implements AutoCloseable {
     var status = status();
     var term = status.values().stream().mapToLong(node -> node.raft().term()).max().orElse(0);
     return status.entrySet().stream()
-        .filter(
-            entry ->
-                entry.getValue().role() == NodeStatus.Role.LEADER
-                    && entry.getValue().raft().leaderReady())
+        .filter(entry ->
+            entry.getValue().role() == NodeStatus.Role.LEADER
+                && entry.getValue().raft().leaderReady())
         .filter(entry -> entry.getValue().raft().term() == term)
         .map(Map.Entry::getKey)
         .findFirst();

@@ -274,10 +274,8 @@ public final class ClusterBuilder {
   private List<ClusterNode> createMirrors(
       Path directory, List<ClusterNode> members, ClusterSecurity security) {
     var addresses = new HashMap<String, String>();
-    members.forEach(
-        member ->
-            addresses.put(
-                member.name(), hostNames ? member.advertisedAddress() : member.address()));
+    members.forEach(member ->
+        addresses.put(member.name(), hostNames ? member.advertisedAddress() : member.address()));
     var locations = new LinkedHashMap<String, NodePlacement.Location>();
     for (var mirror : mirrors.keySet()) {
       var location = site.allocate(addresses.size() + 1);

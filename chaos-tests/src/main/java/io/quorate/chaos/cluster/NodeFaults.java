@@ -78,26 +78,24 @@ public final class NodeFaults {
 
   private static void onApply(Group group, Runnable action) {
     RatisGroups.stateOf(group)
-        .observeWith(
-            _ -> {
-              // The thread that opens the state also calls its observers.
-              var name = Thread.currentThread().getName();
-              if (name.endsWith("-StateMachineUpdater") || name.equals("quorate-watermark")) {
-                action.run();
-              }
-            });
+        .observeWith(_ -> {
+          // The thread that opens the state also calls its observers.
+          var name = Thread.currentThread().getName();
+          if (name.endsWith("-StateMachineUpdater") || name.equals("quorate-watermark")) {
+            action.run();
+          }
+        });
   }
 
   private static void withMonitor(Object monitor, Runnable action) {
     Thread.ofPlatform()
         .daemon()
         .name("injected-deadlock")
-        .start(
-            () -> {
-              synchronized (monitor) {
-                action.run();
-              }
-            });
+        .start(() -> {
+          synchronized (monitor) {
+            action.run();
+          }
+        });
   }
 
   /** Delays the application of each entry until {@link #end}. */
@@ -119,18 +117,17 @@ public final class NodeFaults {
     hasSlowDisk = true;
     division()
         .map(RaftServer.Division::getRaftLog)
-        .ifPresent(
-            log -> {
-              before(log, "storage", "getMetadataFile", sleep);
-              // The log writer flushes the state machine's data right before each fsync.
-              before(
-                  PrivateField.LOG_WRITER.get(log),
-                  "stateMachine",
-                  "data",
-                  () -> {
-                    if (Thread.currentThread().getName().endsWith("RaftLogWorker")) sleep.run();
-                  });
-            });
+        .ifPresent(log -> {
+          before(log, "storage", "getMetadataFile", sleep);
+          // The log writer flushes the state machine's data right before each fsync.
+          before(
+              PrivateField.LOG_WRITER.get(log),
+              "stateMachine",
+              "data",
+              () -> {
+                if (Thread.currentThread().getName().endsWith("RaftLogWorker")) sleep.run();
+              });
+        });
   }
 
   /** Releases the blocked threads, and restores the speed of the disk. */

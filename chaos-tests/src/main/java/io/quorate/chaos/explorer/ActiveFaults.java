@@ -46,11 +46,10 @@ final class ActiveFaults {
   private void forEachLink(ClusterNode node, Consumer<Link> sent, Consumer<Link> received) {
     Stream.concat(cluster.nodes().stream(), cluster.mirrors().stream())
         .filter(other -> other != node)
-        .forEach(
-            other -> {
-              sent.accept(cluster.network().link(node.name(), other.name()));
-              received.accept(cluster.network().link(other.name(), node.name()));
-            });
+        .forEach(other -> {
+          sent.accept(cluster.network().link(node.name(), other.name()));
+          received.accept(cluster.network().link(other.name(), node.name()));
+        });
   }
 
   void block(ClusterNode node, NodeThread thread) {

@@ -364,11 +364,10 @@ final class Operator implements AutoCloseable {
   private BooleanSupplier purge() {
     var before = cluster.status().values().stream().mapToLong(it -> it.raft().commitIndex()).max();
     var written =
-        operate(
-            () -> {
-              for (var i = 0; i < 15; i++) client.kv().put("large", new byte[900_000]);
-              return "written";
-            });
+        operate(() -> {
+          for (var i = 0; i < 15; i++) client.kv().put("large", new byte[900_000]);
+          return "written";
+        });
     return () ->
         written.getAsBoolean()
             && cluster.status().values().stream()
@@ -377,11 +376,10 @@ final class Operator implements AutoCloseable {
   }
 
   private BooleanSupplier transfer(ClusterNode node) {
-    return operate(
-        () ->
-            isElected()
-                ? client.admin().transferLeadership(node.name(), STEP_TIMEOUT)
-                : client.replication().promote(node.name()));
+    return operate(() ->
+        isElected()
+            ? client.admin().transferLeadership(node.name(), STEP_TIMEOUT)
+            : client.replication().promote(node.name()));
   }
 
   private boolean isElected() {

@@ -239,15 +239,14 @@ public final class TruthfulnessCheck implements AutoCloseable {
   }
 
   private static CompletableFuture<Optional<StatusRuntimeException>> failureOf(Supplier<?> call) {
-    return async(
-        () -> {
-          try {
-            var _ = call.get();
-            return Optional.empty();
-          } catch (StatusRuntimeException e) {
-            return Optional.of(e);
-          }
-        });
+    return async(() -> {
+      try {
+        var _ = call.get();
+        return Optional.empty();
+      } catch (StatusRuntimeException e) {
+        return Optional.of(e);
+      }
+    });
   }
 
   private static <T> CompletableFuture<T> async(Supplier<T> work) {

@@ -43,20 +43,17 @@ public final class BlackholedConnections implements AutoCloseable {
     SOCKET
         .matcher(Shell.script("ss -Htnp state established"))
         .results()
-        .forEach(
-            socket ->
-                owners.put(
-                    new PortPair(
-                        Integer.parseInt(socket.group(1)), Integer.parseInt(socket.group(2))),
-                    Long.parseLong(socket.group(3))));
+        .forEach(socket ->
+            owners.put(
+                new PortPair(Integer.parseInt(socket.group(1)), Integer.parseInt(socket.group(2))),
+                Long.parseLong(socket.group(3))));
     List<String> lost = new ArrayList<>();
-    owners.forEach(
-        (ports, owner) -> {
-          Long other = owners.get(new PortPair(ports.to(), ports.from()));
-          if (owner == from.pid() && other != null && other == to.pid()) {
-            lost.add(ports.from() + " . " + ports.to());
-          }
-        });
+    owners.forEach((ports, owner) -> {
+      Long other = owners.get(new PortPair(ports.to(), ports.from()));
+      if (owner == from.pid() && other != null && other == to.pid()) {
+        lost.add(ports.from() + " . " + ports.to());
+      }
+    });
     if (!lost.isEmpty()) {
       Shell.script("nft add element inet silent lost '{ " + String.join(", ", lost) + " }'");
     }

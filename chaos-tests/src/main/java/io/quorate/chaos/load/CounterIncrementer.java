@@ -59,12 +59,11 @@ public final class CounterIncrementer {
       var running = new ArrayList<Future<?>>();
       for (var thread = 0; thread < threads; thread++) {
         running.add(
-            executor.submit(
-                () -> {
-                  while (remaining.getAndDecrement() > 0) {
-                    incrementOnce();
-                  }
-                }));
+            executor.submit(() -> {
+              while (remaining.getAndDecrement() > 0) {
+                incrementOnce();
+              }
+            }));
       }
       for (var future : running) {
         future.get();
@@ -110,10 +109,8 @@ public final class CounterIncrementer {
     return resolution.applied()
         && resolution
             .result()
-            .map(
-                result ->
-                    !(result instanceof OpResult.Transaction transaction)
-                        || transaction.succeeded())
+            .map(result ->
+                !(result instanceof OpResult.Transaction transaction) || transaction.succeeded())
             .orElse(true);
   }
 

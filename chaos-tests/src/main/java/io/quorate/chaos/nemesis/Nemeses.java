@@ -23,9 +23,7 @@ public final class Nemeses {
     return ALL.stream()
         .filter(nemesis -> nemesis.name().equals(name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "unknown nemesis " + name + "; expected one of " + ALL));
+        .orElseThrow(() ->
+            new IllegalArgumentException("unknown nemesis " + name + "; expected one of " + ALL));
   }
 }

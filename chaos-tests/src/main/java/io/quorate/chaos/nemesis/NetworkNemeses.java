@@ -219,18 +219,17 @@ final class NetworkNemeses {
     var thread =
         Thread.ofPlatform()
             .name("flapping")
-            .start(
-                () -> {
-                  try {
-                    do {
-                      inject.run();
-                      stop.await(random.nextInt(MAX_FLAP_MS), TimeUnit.MILLISECONDS);
-                      heal.run();
-                    } while (!stop.await(random.nextInt(MAX_FLAP_MS), TimeUnit.MILLISECONDS));
-                  } catch (Throwable e) {
-                    failure.set(e);
-                  }
-                });
+            .start(() -> {
+              try {
+                do {
+                  inject.run();
+                  stop.await(random.nextInt(MAX_FLAP_MS), TimeUnit.MILLISECONDS);
+                  heal.run();
+                } while (!stop.await(random.nextInt(MAX_FLAP_MS), TimeUnit.MILLISECONDS));
+              } catch (Throwable e) {
+                failure.set(e);
+              }
+            });
     return () -> {
       stop.countDown();
       thread.join();

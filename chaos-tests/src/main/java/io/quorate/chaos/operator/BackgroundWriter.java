@@ -176,16 +176,14 @@ final class BackgroundWriter implements AutoCloseable {
             "%s lost %d acknowledged writes, including %s"
                 .formatted(name, missing.size(), missing.getFirst()));
       }
-      keysByGroup.forEach(
-          (group, keys) ->
-              absent.stream()
-                  .filter(keys::contains)
-                  .findFirst()
-                  .ifPresent(
-                      key ->
-                          violations.add(
-                              "%s was told that its write of %s was not applied, but Raft group %s has the key"
-                                  .formatted(name, key, group))));
+      keysByGroup.forEach((group, keys) ->
+          absent.stream()
+              .filter(keys::contains)
+              .findFirst()
+              .ifPresent(key ->
+                  violations.add(
+                      "%s was told that its write of %s was not applied, but Raft group %s has the key"
+                          .formatted(name, key, group))));
       return violations;
     }
 

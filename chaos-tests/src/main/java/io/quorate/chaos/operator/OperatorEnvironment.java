@@ -223,11 +223,10 @@ final class OperatorEnvironment {
       for (var node : deployment.cluster().nodes().stream().filter(ClusterNode::isUp).toList()) {
         groupOf(node)
             .filter(group -> !group.equals(deployment.group()))
-            .ifPresent(
-                group ->
-                    addViolation(
-                        "%s accepts writes in Raft group %s, but the rest of its cluster is in Raft group %s"
-                            .formatted(deployment.label(node), group, deployment.group())));
+            .ifPresent(group ->
+                addViolation(
+                    "%s accepts writes in Raft group %s, but the rest of its cluster is in Raft group %s"
+                        .formatted(deployment.label(node), group, deployment.group())));
       }
     }
     var audits = writers.stream().map(BackgroundWriter::audit).toList();

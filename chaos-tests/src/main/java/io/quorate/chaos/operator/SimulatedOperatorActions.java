@@ -54,9 +54,8 @@ final class SimulatedOperatorActions {
     return ALL.stream()
         .filter(step -> step.name().equals(name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException("unknown step " + name + "; expected one of " + ALL));
+        .orElseThrow(() ->
+            new IllegalArgumentException("unknown step " + name + "; expected one of " + ALL));
   }
 
   private static void wipeAndBootstrap(OperatorEnvironment installation, SplittableRandom random) {

@@ -159,10 +159,9 @@ public record Scenario(
       Cluster cluster, FaultResources resources, ScenarioLog journal) throws Exception {
     var workerGroups =
         workloads.stream()
-            .map(
-                workload ->
-                    new WorkloadRunner(
-                        workload, cluster, directory().resolve("history"), seed, MAX_PAUSE))
+            .map(workload ->
+                new WorkloadRunner(
+                    workload, cluster, directory().resolve("history"), seed, MAX_PAUSE))
             .toList();
     var errors = new ExpectedErrors(cluster, phases);
     try {

@@ -38,16 +38,15 @@ public record WorkloadResult(String workload, int operations, List<CheckResult> 
   @Override
   public String toString() {
     return reports.stream()
-        .map(
-            report ->
-                "%s: %,d of %,d operations, %d violations, %d unknown%s"
-                    .formatted(
-                        report.checker(),
-                        report.operations(),
-                        operations,
-                        report.violations().size(),
-                        report.unknowns().size(),
-                        details(report)))
+        .map(report ->
+            "%s: %,d of %,d operations, %d violations, %d unknown%s"
+                .formatted(
+                    report.checker(),
+                    report.operations(),
+                    operations,
+                    report.violations().size(),
+                    report.unknowns().size(),
+                    details(report)))
         .collect(Collectors.joining("; "));
   }
 
@@ -55,9 +54,8 @@ public record WorkloadResult(String workload, int operations, List<CheckResult> 
     var violationLines =
         report.violations().stream()
             .limit(5)
-            .map(
-                finding ->
-                    "\n  " + finding.kind() + " of " + finding.key() + ": " + finding.explanation())
+            .map(finding ->
+                "\n  " + finding.kind() + " of " + finding.key() + ": " + finding.explanation())
             .collect(Collectors.joining());
     return violationLines
         + report.unknowns().stream()

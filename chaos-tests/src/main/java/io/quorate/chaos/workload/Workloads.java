@@ -31,12 +31,11 @@ public final class Workloads {
     return all().stream()
         .filter(workload -> workload.name().equals(name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "unknown workload "
-                        + name
-                        + "; expected one of "
-                        + all().stream().map(Workload::name).toList()));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "unknown workload "
+                    + name
+                    + "; expected one of "
+                    + all().stream().map(Workload::name).toList()));
   }
 }

@@ -38,11 +38,10 @@ final class ForgottenSessions implements WriteApi {
         delegate.writeAll(
             writes.stream().map(this::withoutSession).toList(), context, responseExecutor);
     return IntStream.range(0, replies.size())
-        .mapToObj(
-            i ->
-                isKeyWrite(writes.get(i))
-                    ? replies.get(i).thenApply(this::deliverOrDrop)
-                    : replies.get(i))
+        .mapToObj(i ->
+            isKeyWrite(writes.get(i))
+                ? replies.get(i).thenApply(this::deliverOrDrop)
+                : replies.get(i))
         .toList();
   }
 

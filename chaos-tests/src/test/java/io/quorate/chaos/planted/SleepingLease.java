@@ -52,12 +52,11 @@ final class SleepingLease implements ReadApi {
   private CompletableFuture<ReadReply> renew(ReadRequest request, RequestContext context) {
     return delegate
         .read(request, context)
-        .thenApply(
-            confirmed -> {
-              if (confirmed.getHeader().getRole().equals("leader")) {
-                ticksLeft.set(LEASE_TICKS);
-              }
-              return confirmed;
-            });
+        .thenApply(confirmed -> {
+          if (confirmed.getHeader().getRole().equals("leader")) {
+            ticksLeft.set(LEASE_TICKS);
+          }
+          return confirmed;
+        });
   }
 }

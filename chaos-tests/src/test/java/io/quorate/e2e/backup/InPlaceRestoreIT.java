@@ -276,21 +276,19 @@ class InPlaceRestoreIT {
   private static void awaitVoters(QuorateClient client, String... names) {
     await()
         .ignoreExceptionsInstanceOf(QuorateException.class)
-        .untilAsserted(
-            () ->
-                assertEquals(
-                    Stream.of(names).map(name -> name + " running true").toList(),
-                    client.admin().status().nodes().stream()
-                        .map(
-                            node ->
-                                "%s %s %s"
-                                    .formatted(
-                                        node.name(),
-                                        node.state(),
-                                        Set.of(NodeStatus.Role.LEADER, NodeStatus.Role.FOLLOWER)
-                                            .contains(node.role())))
-                        .sorted()
-                        .toList()));
+        .untilAsserted(() ->
+            assertEquals(
+                Stream.of(names).map(name -> name + " running true").toList(),
+                client.admin().status().nodes().stream()
+                    .map(node ->
+                        "%s %s %s"
+                            .formatted(
+                                node.name(),
+                                node.state(),
+                                Set.of(NodeStatus.Role.LEADER, NodeStatus.Role.FOLLOWER)
+                                    .contains(node.role())))
+                    .sorted()
+                    .toList()));
   }
 
   /**
@@ -373,13 +371,11 @@ class InPlaceRestoreIT {
   private void awaitHealthy(QuorateClient client) {
     await()
         .ignoreExceptionsInstanceOf(QuorateException.class)
-        .until(
-            () ->
-                client.admin().status().nodes().stream()
-                    .allMatch(
-                        node ->
-                            node.state() == NodeStatus.State.RUNNING
-                                && node.progress().lag().entries().orElse(-1) == 0));
+        .until(() ->
+            client.admin().status().nodes().stream()
+                .allMatch(node ->
+                    node.state() == NodeStatus.State.RUNNING
+                        && node.progress().lag().entries().orElse(-1) == 0));
   }
 
   private Path repository() {

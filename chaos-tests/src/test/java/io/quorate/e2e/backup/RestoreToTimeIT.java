@@ -96,10 +96,9 @@ class RestoreToTimeIT {
       try {
         for (var i = 0; i < WRITERS; i++) {
           writers.add(
-              threads.submit(
-                  () -> {
-                    while (!stop.get()) write(client);
-                  }));
+              threads.submit(() -> {
+                while (!stop.get()) write(client);
+              }));
         }
         AWAIT.until(() -> ids.get() > WRITES_PER_LEADER);
         client.admin().stepDown();

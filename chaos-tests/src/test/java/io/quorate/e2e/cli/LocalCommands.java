@@ -30,10 +30,8 @@ final class LocalCommands {
   private static List<LocalNode> describe(
       Cluster cluster, List<ClusterNode> nodes, @Nullable IntendedRole role) {
     return nodes.stream()
-        .map(
-            it ->
-                new LocalNode(
-                    it.name(), role, it.port(), cluster.directory().resolve(it.name()), 0, 0))
+        .map(it ->
+            new LocalNode(it.name(), role, it.port(), cluster.directory().resolve(it.name()), 0, 0))
         .toList();
   }
 

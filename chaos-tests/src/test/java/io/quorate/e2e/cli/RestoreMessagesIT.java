@@ -184,16 +184,15 @@ class RestoreMessagesIT {
     var created = InProcessCli.run("backup", "create", repository, endpoints, "-o=json");
     var first = client.kv().put("k", "first").write().token();
     var restore =
-        CompletableFuture.supplyAsync(
-            () ->
-                InProcessCli.run(
-                    "backup",
-                    "restore",
-                    repository,
-                    "--in-place",
-                    "--accept-loss",
-                    endpoints,
-                    "-o=json"));
+        CompletableFuture.supplyAsync(() ->
+            InProcessCli.run(
+                "backup",
+                "restore",
+                repository,
+                "--in-place",
+                "--accept-loss",
+                endpoints,
+                "-o=json"));
     var lastLost = first.index();
     while (!restore.isDone()) {
       try {

@@ -34,11 +34,10 @@ class SecuredNodeCommandsIT {
               .tls()
               .set("backup.archive", "true")
               .set("backup.archive_interval", "200ms")
-              .beforeStart(
-                  it -> {
-                    it.set("backup.repository", it.directory().resolve("archive").toString());
-                    LocalCommands.register(it);
-                  }));
+              .beforeStart(it -> {
+                it.set("backup.repository", it.directory().resolve("archive").toString());
+                LocalCommands.register(it);
+              }));
 
   @RegisterExtension final Clusters clusters = new Clusters();
   private final Cluster cluster = SHARED.get();

@@ -38,40 +38,38 @@ class PythonBulkIT {
   @Test
   void anUpsertLosesAndDuplicatesNothing() throws Exception {
     Cluster.named("python-bulk")
-        .run(
-            cluster -> {
-              var collection = cluster.client().collection("bulk").withTimeout(Cluster.TIMEOUT);
-              collection.create(CollectionOptions.vectors(DIMENSION, DistanceMetric.EUCLIDEAN));
+        .run(cluster -> {
+          var collection = cluster.client().collection("bulk").withTimeout(Cluster.TIMEOUT);
+          collection.create(CollectionOptions.vectors(DIMENSION, DistanceMetric.EUCLIDEAN));
 
-              assertEquals(ROWS + REPEATS, runAndKillLeader(cluster, "upsert"));
-              var documents = collection.getAll(IDS).documents();
-              assertEquals(ROWS, documents.size());
-              for (var document : documents) {
-                int id = Integer.parseInt(document.id());
-                long position = id == 0 ? ROWS + REPEATS - 1 : id + id / REPEAT_INTERVAL;
-                var vector = new float[DIMENSION];
-                Arrays.fill(vector, (float) position);
-                assertEquals(id == 0 ? 1 + REPEATS : 1, document.version(), "writes of " + id);
-                assertEquals(position, document.get("position"));
-                assertArrayEquals(vector, document.vector());
-              }
-            });
+          assertEquals(ROWS + REPEATS, runAndKillLeader(cluster, "upsert"));
+          var documents = collection.getAll(IDS).documents();
+          assertEquals(ROWS, documents.size());
+          for (var document : documents) {
+            int id = Integer.parseInt(document.id());
+            long position = id == 0 ? ROWS + REPEATS - 1 : id + id / REPEAT_INTERVAL;
+            var vector = new float[DIMENSION];
+            Arrays.fill(vector, (float) position);
+            assertEquals(id == 0 ? 1 + REPEATS : 1, document.version(), "writes of " + id);
+            assertEquals(position, document.get("position"));
+            assertArrayEquals(vector, document.vector());
+          }
+        });
   }
 
   @Test
   @Tag(Tier.CONSENSUS)
   void aDeleteLosesAndDuplicatesNothing() throws Exception {
     Cluster.named("python-bulk-delete")
-        .run(
-            cluster -> {
-              var collection = cluster.client().collection("bulk");
-              collection.create(CollectionOptions.documents());
-              collection.upsertAll(IDS.stream().map(Document::of).toList());
+        .run(cluster -> {
+          var collection = cluster.client().collection("bulk");
+          collection.create(CollectionOptions.documents());
+          collection.upsertAll(IDS.stream().map(Document::of).toList());
 
-              // A batch that was applied twice would have found nothing to delete the second time.
-              assertEquals(ROWS, runAndKillLeader(cluster, "delete"));
-              assertEquals(0, collection.getAll(IDS).documents().size());
-            });
+          // A batch that was applied twice would have found nothing to delete the second time.
+          assertEquals(ROWS, runAndKillLeader(cluster, "delete"));
+          assertEquals(0, collection.getAll(IDS).documents().size());
+        });
   }
 
   /** Returns the result of the bulk call, once the leader that it killed has exited. */

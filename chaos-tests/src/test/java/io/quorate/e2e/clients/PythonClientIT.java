@@ -39,37 +39,33 @@ class PythonClientIT {
         .primary("semi-sync")
         .set("watch.previous_values", "true")
         .tls()
-        .run(
-            cluster -> {
-              int newNodePort = PortAllocator.block();
-              cluster.onClose(startNewNode(temp, newNodePort)::close);
-              var files = cluster.security().certificates();
-              var token = cluster.client().admin().auth().createToken(ADMIN, "pytest");
-              var endpoints =
-                  cluster.nodes().stream()
-                      .map(node -> "https://" + node.http())
-                      .collect(joining(","));
-              TestLog.line(
-                  "%s",
-                  Shell.run(
-                      "env",
-                      "PYTHONPATH=" + packages,
-                      "QUORATE_TEST_ENDPOINTS=" + endpoints,
-                      "QUORATE_TEST_NEW_NODE=http://127.0.0.1:" + (newNodePort + 2),
-                      "QUORATE_TEST_SEED=" + TestSeed.value(),
-                      "QUORATE_CACERT=" + files.ca().toAbsolutePath(),
-                      "QUORATE_TOKEN_FILE="
-                          + Files.writeString(temp.resolve("token"), token.secret()),
-                      "QUORATE_TEST_CERT=" + files.certificate(ADMIN).toAbsolutePath(),
-                      "QUORATE_TEST_KEY=" + files.key(ADMIN).toAbsolutePath(),
-                      python,
-                      "-m",
-                      "pytest",
-                      "--quiet",
-                      "--tb=short",
-                      "--durations=5",
-                      CLIENT.resolve("tests").toString()));
-            });
+        .run(cluster -> {
+          int newNodePort = PortAllocator.block();
+          cluster.onClose(startNewNode(temp, newNodePort)::close);
+          var files = cluster.security().certificates();
+          var token = cluster.client().admin().auth().createToken(ADMIN, "pytest");
+          var endpoints =
+              cluster.nodes().stream().map(node -> "https://" + node.http()).collect(joining(","));
+          TestLog.line(
+              "%s",
+              Shell.run(
+                  "env",
+                  "PYTHONPATH=" + packages,
+                  "QUORATE_TEST_ENDPOINTS=" + endpoints,
+                  "QUORATE_TEST_NEW_NODE=http://127.0.0.1:" + (newNodePort + 2),
+                  "QUORATE_TEST_SEED=" + TestSeed.value(),
+                  "QUORATE_CACERT=" + files.ca().toAbsolutePath(),
+                  "QUORATE_TOKEN_FILE=" + Files.writeString(temp.resolve("token"), token.secret()),
+                  "QUORATE_TEST_CERT=" + files.certificate(ADMIN).toAbsolutePath(),
+                  "QUORATE_TEST_KEY=" + files.key(ADMIN).toAbsolutePath(),
+                  python,
+                  "-m",
+                  "pytest",
+                  "--quiet",
+                  "--tb=short",
+                  "--durations=5",
+                  CLIENT.resolve("tests").toString()));
+        });
   }
 
   @Test

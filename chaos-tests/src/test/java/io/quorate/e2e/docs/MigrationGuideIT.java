@@ -176,12 +176,10 @@ class MigrationGuideIT {
     var expected = awkwardPairs();
     var commands = new StringBuilder();
     var hex = HexFormat.of().withPrefix("\\x");
-    expected.forEach(
-        (key, value) ->
-            commands.append(
-                "SET \"%s\" \"%s\"\n"
-                    .formatted(
-                        hex.formatHex(key.toByteArray()), hex.formatHex(value.toByteArray()))));
+    expected.forEach((key, value) ->
+        commands.append(
+            "SET \"%s\" \"%s\"\n"
+                .formatted(hex.formatHex(key.toByteArray()), hex.formatHex(value.toByteArray()))));
     commands.append(
         """
         INCRBY counter 9223372036854775807

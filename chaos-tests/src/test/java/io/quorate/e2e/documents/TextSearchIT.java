@@ -266,14 +266,13 @@ class TextSearchIT {
     for (var word : query) {
       var documentFrequency = model.values().stream().filter(each -> each.contains(word)).count();
       var idf = Math.log(1 + (model.size() - documentFrequency + 0.5) / (documentFrequency + 0.5));
-      model.forEach(
-          (id, text) -> {
-            var termFrequency = text.stream().filter(word::equals).count();
-            if (termFrequency > 0 && text.size() >= minLength) {
-              var norm = 1.2 * (0.25 + 0.75 * text.size() / average);
-              scores.merge(id, idf * termFrequency / (termFrequency + norm), Double::sum);
-            }
-          });
+      model.forEach((id, text) -> {
+        var termFrequency = text.stream().filter(word::equals).count();
+        if (termFrequency > 0 && text.size() >= minLength) {
+          var norm = 1.2 * (0.25 + 0.75 * text.size() / average);
+          scores.merge(id, idf * termFrequency / (termFrequency + norm), Double::sum);
+        }
+      });
     }
     var best =
         scores.entrySet().stream()

@@ -278,11 +278,10 @@ class EmbeddedNodeIT {
     cluster.start("wiped");
     // Wait until both replicas count toward the write quorum, so that either could stop.
     await()
-        .until(
-            () ->
-                admin.status().writeQuorum().orElseThrow().members() == 2
-                    && admin.okToStop("down").ok()
-                    && admin.okToStop("wiped").ok());
+        .until(() ->
+            admin.status().writeQuorum().orElseThrow().members() == 2
+                && admin.okToStop("down").ok()
+                && admin.okToStop("wiped").ok());
     cluster.stop("wiped", "down");
     await().until(() -> healthReason(admin).contains("down, wiped cannot be reached"));
     assertThrows(UnsafeOperationException.class, () -> admin.removeNode("wiped"));
@@ -311,12 +310,11 @@ class EmbeddedNodeIT {
    */
   private static void awaitVotes(EmbeddedNode primary, Map<String, Boolean> votes) {
     await()
-        .untilAsserted(
-            () ->
-                assertEquals(
-                    votes,
-                    primary.clusterStatus().nodes().stream()
-                        .collect(Collectors.toMap(NodeStatus::name, NodeStatus::voter))));
+        .untilAsserted(() ->
+            assertEquals(
+                votes,
+                primary.clusterStatus().nodes().stream()
+                    .collect(Collectors.toMap(NodeStatus::name, NodeStatus::voter))));
   }
 
   @Test
@@ -430,12 +428,11 @@ class EmbeddedNodeIT {
     await()
         .pollInSameThread()
         .atMost(Duration.ofMinutes(1))
-        .untilAsserted(
-            () -> {
-              var leaked = threads();
-              leaked.removeAll(threads);
-              assertEquals(Set.of(), leaked, "leaked threads");
-            });
+        .untilAsserted(() -> {
+          var leaked = threads();
+          leaked.removeAll(threads);
+          assertEquals(Set.of(), leaked, "leaked threads");
+        });
   }
 
   /**
@@ -490,11 +487,10 @@ class EmbeddedNodeIT {
     var expected = ".*n1 was not ready within the startTimeout of 2s: .*" + reason + ".*";
     // In a cold JVM, the first attempt can expire before the node has contacted its peer.
     await()
-        .untilAsserted(
-            () -> {
-              var failure = assertThrows(StartupException.class, () -> builder.start().close());
-              assertTrue(failure.toString().matches(expected), failure::toString);
-            });
+        .untilAsserted(() -> {
+          var failure = assertThrows(StartupException.class, () -> builder.start().close());
+          assertTrue(failure.toString().matches(expected), failure::toString);
+        });
   }
 
   @Test

@@ -86,13 +86,12 @@ class StartupRejectionIT {
     cluster.start("n1");
     var kv = node.client().kv().withTimeout(Duration.ofSeconds(1));
     await()
-        .until(
-            () -> {
-              assertThrows(QuorateException.class, () -> kv.get("key"));
-              // Retry until the node has created its corruption marker file, because a read can
-              // time out before it reaches the corrupt file.
-              return Files.exists(marker);
-            });
+        .until(() -> {
+          assertThrows(QuorateException.class, () -> kv.get("key"));
+          // Retry until the node has created its corruption marker file, because a read can
+          // time out before it reaches the corrupt file.
+          return Files.exists(marker);
+        });
     cluster.stop("n1");
 
     // Flip the bit back. The files are then intact, so only the persisted corruption marker can

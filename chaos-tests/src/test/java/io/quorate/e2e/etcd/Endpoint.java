@@ -103,23 +103,19 @@ final class Endpoint implements AutoCloseable {
             .POST(BodyPublishers.ofString(body))
             .build();
     var pending = http.sendAsync(request, BodyHandlers.ofLines());
-    Thread.startVirtualThread(
-        () -> {
-          try {
-            var response = pending.join();
-            var type = response.headers().firstValue("Content-Type").orElse("");
-            response
-                .body()
-                .map(
-                    line ->
-                        parse(line)
-                            .put("http_status", response.statusCode())
-                            .put("content_type", type))
-                .forEach(replies::add);
-          } catch (RuntimeException e) {
-            replies.add(error(e.toString()));
-          }
-        });
+    Thread.startVirtualThread(() -> {
+      try {
+        var response = pending.join();
+        var type = response.headers().firstValue("Content-Type").orElse("");
+        response
+            .body()
+            .map(line ->
+                parse(line).put("http_status", response.statusCode()).put("content_type", type))
+            .forEach(replies::add);
+      } catch (RuntimeException e) {
+        replies.add(error(e.toString()));
+      }
+    });
     return new ReplyStream(
         replies,
         _ -> {

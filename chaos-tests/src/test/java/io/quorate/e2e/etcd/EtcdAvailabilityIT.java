@@ -103,11 +103,10 @@ class EtcdAvailabilityIT {
         var started = threads.submit(() -> node.start());
         await()
             .atMost(Cluster.TIMEOUT)
-            .until(
-                () -> {
-                  channel.resetConnectBackoff();
-                  return channel.getState(true) == ConnectivityState.READY;
-                });
+            .until(() -> {
+              channel.resetConnectBackoff();
+              return channel.getState(true) == ConnectivityState.READY;
+            });
         started.get();
       } finally {
         stop.set(true);
@@ -169,31 +168,29 @@ class EtcdAvailabilityIT {
   void aFullDiskRaisesNoSpaceAndStillAllowsReadsAndDeletes() throws Exception {
     EtcdCluster.named("etcd-full")
         .nodes(1)
-        .run(
-            full -> {
-              ClusterNode node = full.node(1);
-              full.client().kv().put("key", "value");
-              full.checkSafetyOnly();
-              full.stop("n1");
-              node.start("disk.min_free_bytes=1024TiB");
-              node.awaitState(State.DISK_FULL);
-              var etcd = EtcdStubs.connect(full, node);
-              String noSpace = "etcdserver: mvcc: database space exceeded";
-              await()
-                  .untilAsserted(
-                      () ->
-                          assertFails(Code.RESOURCE_EXHAUSTED, noSpace, () -> etcd.kv().put(PUT)));
+        .run(full -> {
+          ClusterNode node = full.node(1);
+          full.client().kv().put("key", "value");
+          full.checkSafetyOnly();
+          full.stop("n1");
+          node.start("disk.min_free_bytes=1024TiB");
+          node.awaitState(State.DISK_FULL);
+          var etcd = EtcdStubs.connect(full, node);
+          String noSpace = "etcdserver: mvcc: database space exceeded";
+          await()
+              .untilAsserted(
+                  () -> assertFails(Code.RESOURCE_EXHAUSTED, noSpace, () -> etcd.kv().put(PUT)));
 
-              var maintenance = MaintenanceGrpc.newBlockingStub(etcd.channel());
-              var alarm = maintenance.alarm(AlarmRequest.getDefaultInstance()).getAlarms(0);
-              assertEquals(AlarmType.NOSPACE, alarm.getAlarm());
-              assertEquals(
-                  List.of("memberID:" + alarm.getMemberID() + " alarm:NOSPACE"),
-                  maintenance.status(StatusRequest.getDefaultInstance()).getErrorsList());
-              assertEquals(1, etcd.list("key").size());
-              var delete = DeleteRangeRequest.newBuilder().setKey(KEY).build();
-              assertEquals(1, etcd.kv().deleteRange(delete).getDeleted());
-            });
+          var maintenance = MaintenanceGrpc.newBlockingStub(etcd.channel());
+          var alarm = maintenance.alarm(AlarmRequest.getDefaultInstance()).getAlarms(0);
+          assertEquals(AlarmType.NOSPACE, alarm.getAlarm());
+          assertEquals(
+              List.of("memberID:" + alarm.getMemberID() + " alarm:NOSPACE"),
+              maintenance.status(StatusRequest.getDefaultInstance()).getErrorsList());
+          assertEquals(1, etcd.list("key").size());
+          var delete = DeleteRangeRequest.newBuilder().setKey(KEY).build();
+          assertEquals(1, etcd.kv().deleteRange(delete).getDeleted());
+        });
   }
 
   @Test
@@ -201,34 +198,30 @@ class EtcdAvailabilityIT {
     EtcdCluster.named("etcd-refusals")
         .nodes(1)
         .allowErrors("halted by a test")
-        .run(
-            own -> {
-              ClusterNode node = own.node(1);
-              ClusterNode witness = own.addNode("w", "node.role=witness");
-              own.start("w");
-              assertRefuses("is a witness", own, witness);
-              var members = ClusterGrpc.newBlockingStub(EtcdCluster.channel(own, node));
-              await()
-                  .untilAsserted(
-                      () ->
-                          assertEquals(
-                              Map.of("n1", 1, "w", 0),
-                              members
-                                  .memberList(MemberListRequest.getDefaultInstance())
-                                  .getMembersList()
-                                  .stream()
-                                  .collect(
-                                      Collectors.toMap(
-                                          Member::getName, Member::getClientURLsCount))));
+        .run(own -> {
+          ClusterNode node = own.node(1);
+          ClusterNode witness = own.addNode("w", "node.role=witness");
+          own.start("w");
+          assertRefuses("is a witness", own, witness);
+          var members = ClusterGrpc.newBlockingStub(EtcdCluster.channel(own, node));
+          await()
+              .untilAsserted(() ->
+                  assertEquals(
+                      Map.of("n1", 1, "w", 0),
+                      members
+                          .memberList(MemberListRequest.getDefaultInstance())
+                          .getMembersList()
+                          .stream()
+                          .collect(Collectors.toMap(Member::getName, Member::getClientURLsCount))));
 
-              own.checkSafetyOnly();
-              witness.kill();
-              node.kill();
-              new StateDirectory(node.group().resolve("state")).markUnusable("halted by a test");
-              node.start();
-              node.awaitState(State.HALTED);
-              assertRefuses("halted", own, node);
-            });
+          own.checkSafetyOnly();
+          witness.kill();
+          node.kill();
+          new StateDirectory(node.group().resolve("state")).markUnusable("halted by a test");
+          node.start();
+          node.awaitState(State.HALTED);
+          assertRefuses("halted", own, node);
+        });
   }
 
   private static void assertRefuses(String reason, Cluster cluster, ClusterNode node)
@@ -250,18 +243,17 @@ class EtcdAvailabilityIT {
     Cluster.named("etcd-off")
         .inProcess()
         .nodes(1)
-        .run(
-            off -> {
-              var kv = KVGrpc.newBlockingStub(EtcdCluster.channel(off, off.node(1)));
-              assertFails(Code.UNIMPLEMENTED, "etcd.enabled", () -> kv.put(PUT));
-              try (var http = off.security().newHttpClient()) {
-                var response =
-                    http.send(
-                        EtcdCluster.post(off, off.node(1), "/v3/kv/put", "{}").build(),
-                        BodyHandlers.ofString());
-                assertEquals(501, response.statusCode());
-                assertTrue(response.body().contains("etcd.enabled"), response.body());
-              }
-            });
+        .run(off -> {
+          var kv = KVGrpc.newBlockingStub(EtcdCluster.channel(off, off.node(1)));
+          assertFails(Code.UNIMPLEMENTED, "etcd.enabled", () -> kv.put(PUT));
+          try (var http = off.security().newHttpClient()) {
+            var response =
+                http.send(
+                    EtcdCluster.post(off, off.node(1), "/v3/kv/put", "{}").build(),
+                    BodyHandlers.ofString());
+            assertEquals(501, response.statusCode());
+            assertTrue(response.body().contains("etcd.enabled"), response.body());
+          }
+        });
   }
 }

@@ -69,11 +69,10 @@ class EtcdClientSuitesIT {
   void theFastTestsPass() throws Exception {
     ClusterNode node = clusters.start(EtcdCluster.named("etcd-suites").nodes(1)).node(1);
     run(node.address(), node.http(), suite -> suite.shortFilter)
-        .forEach(
-            (suite, output) -> {
-              assertEquals(Set.of(), tests(output, "failed"), output);
-              assertEquals(suite.shortPasses, tests(output, "passed").size(), output);
-            });
+        .forEach((suite, output) -> {
+          assertEquals(Set.of(), tests(output, "failed"), output);
+          assertEquals(suite.shortPasses, tests(output, "passed").size(), output);
+        });
   }
 
   @Test
@@ -89,17 +88,16 @@ class EtcdClientSuitesIT {
             .followers()
             .getFirst();
     Map<Suite, String> actual = run(node.address(), node.http(), _ -> "test_");
-    reference.forEach(
-        (suite, etcdOutput) -> {
-          String output = actual.getOrDefault(suite, "");
-          Set<String> expected = tests(etcdOutput, "passed");
-          Set<String> passed = tests(output, "passed");
-          TestLog.line(
-              "%s: etcd passes %d tests, and Quorate %d", suite, expected.size(), passed.size());
-          assertTrue(expected.size() >= suite.passes, etcdOutput);
-          expected.removeAll(passed);
-          assertEquals(Set.of(), expected, output);
-        });
+    reference.forEach((suite, etcdOutput) -> {
+      String output = actual.getOrDefault(suite, "");
+      Set<String> expected = tests(etcdOutput, "passed");
+      Set<String> passed = tests(output, "passed");
+      TestLog.line(
+          "%s: etcd passes %d tests, and Quorate %d", suite, expected.size(), passed.size());
+      assertTrue(expected.size() >= suite.passes, etcdOutput);
+      expected.removeAll(passed);
+      assertEquals(Set.of(), expected, output);
+    });
   }
 
   /** Runs the suites concurrently, because they mostly sleep, and returns their output. */

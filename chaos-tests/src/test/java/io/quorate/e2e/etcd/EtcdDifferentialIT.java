@@ -111,15 +111,14 @@ class EtcdDifferentialIT {
         .inProcess()
         .nodes(1)
         .set("etcd.enabled", "true")
-        .run(
-            cluster -> {
-              var node = cluster.leader();
-              try (var server = RealEtcd.start(cluster.directory());
-                  var etcd = new Endpoint(server.address(), server.address());
-                  var quorate = new Endpoint(node.address(), node.http())) {
-                compare(etcd, quorate, TestSeed.random(name), requests, required);
-              }
-            });
+        .run(cluster -> {
+          var node = cluster.leader();
+          try (var server = RealEtcd.start(cluster.directory());
+              var etcd = new Endpoint(server.address(), server.address());
+              var quorate = new Endpoint(node.address(), node.http())) {
+            compare(etcd, quorate, TestSeed.random(name), requests, required);
+          }
+        });
   }
 
   private static void compare(

@@ -69,14 +69,12 @@ class EtcdForwardingIT {
                 .set("raft.election_timeout_min", "1s")
                 .set("raft.election_timeout_max", "1500ms")
                 .set("raft.heartbeat_interval", "100ms")
-                .beforeStart(
-                    created ->
-                        created
-                            .nodes()
-                            .forEach(
-                                node ->
-                                    node.intercept(new ReplyLoss())
-                                        .intercept((KvApi.Interceptor) this::intercept))));
+                .beforeStart(created ->
+                    created
+                        .nodes()
+                        .forEach(node ->
+                            node.intercept(new ReplyLoss())
+                                .intercept((KvApi.Interceptor) this::intercept))));
     aDeeplyNestedWriteIsRejected(EtcdStubs.connect(cluster, cluster.followers().getFirst()));
     aLostReplyIsNotRetried(cluster);
     aRejectedWriteIsRetried(EtcdStubs.connect(cluster, cluster.leader()));
@@ -206,26 +204,22 @@ class EtcdForwardingIT {
 
   /** Observes the writes of clients, and rejects some like a leader that has just stepped down. */
   private KvApi intercept(KvApi api) {
-    return api.withWrites(
-        (writes, context, executor) -> {
-          attempts.addAndGet(writes.size());
-          if (rejections.getAndDecrement() > 0) {
-            return Collections.nCopies(
-                writes.size(),
-                CompletableFuture.failedFuture(RequestException.notLeader("", "injected")));
-          }
-          return api.writes().writeAll(writes, context, executor).stream()
-              .map(
-                  reply ->
-                      reply.whenComplete(
-                          (_, failure) -> {
-                            if (failure != null
-                                && ExceptionCauses.of(failure) instanceof RequestException e) {
-                              errors.add(e.error().getCode());
-                            }
-                          }))
-              .toList();
-        });
+    return api.withWrites((writes, context, executor) -> {
+      attempts.addAndGet(writes.size());
+      if (rejections.getAndDecrement() > 0) {
+        return Collections.nCopies(
+            writes.size(),
+            CompletableFuture.failedFuture(RequestException.notLeader("", "injected")));
+      }
+      return api.writes().writeAll(writes, context, executor).stream()
+          .map(reply ->
+              reply.whenComplete((_, failure) -> {
+                if (failure != null && ExceptionCauses.of(failure) instanceof RequestException e) {
+                  errors.add(e.error().getCode());
+                }
+              }))
+          .toList();
+    });
   }
 
   /**

@@ -76,11 +76,8 @@ class EtcdLeasesAndLocksIT {
       new SharedCluster(
           EtcdCluster.named("etcd-locks")
               .nodes(1)
-              .beforeStart(
-                  cluster ->
-                      cluster
-                          .node(1)
-                          .intercept((KvApi.Interceptor) EtcdLeasesAndLocksIT::intercept))
+              .beforeStart(cluster ->
+                  cluster.node(1).intercept((KvApi.Interceptor) EtcdLeasesAndLocksIT::intercept))
               .set("lock.max_waits_per_client", String.valueOf(MAX_WAITS)));
 
   private final EtcdStubs etcd = EtcdStubs.connect(SHARED.get(), SHARED.get().node(1));
@@ -122,10 +119,9 @@ class EtcdLeasesAndLocksIT {
     for (List<Long> batch : Lists.partition(ids, 100)) {
       Futures.allAsList(
               batch.stream()
-                  .map(
-                      id ->
-                          stub.leaseGrant(
-                              LeaseGrantRequest.newBuilder().setID(id).setTTL(600 + id).build()))
+                  .map(id ->
+                      stub.leaseGrant(
+                          LeaseGrantRequest.newBuilder().setID(id).setTTL(600 + id).build()))
                   .toList())
           .get();
     }
@@ -288,24 +284,22 @@ class EtcdLeasesAndLocksIT {
   }
 
   private static KvApi intercept(KvApi api) {
-    return api.withReads(
-            (read, context) ->
-                api.reads().read(read, context).whenComplete((_, _) -> afterRead.run()))
-        .withWrites(
-            (writes, context, executor) -> {
-              var held = NEXT_WRITE.getAndSet(null);
-              if (held == null) {
-                return api.writes().writeAll(writes, context, executor);
-              }
-              var reply = new CompletableFuture<WriteReply>();
-              var extended = context.withDeadline(Deadline.after(Duration.ofMinutes(1)));
-              held.complete(
-                  new HeldWrite(
-                      context.caller().client(),
-                      () -> api.writes().writeAll(writes, extended, executor).getFirst().join(),
-                      reply));
-              return List.of(reply);
-            });
+    return api.withReads((read, context) ->
+            api.reads().read(read, context).whenComplete((_, _) -> afterRead.run()))
+        .withWrites((writes, context, executor) -> {
+          var held = NEXT_WRITE.getAndSet(null);
+          if (held == null) {
+            return api.writes().writeAll(writes, context, executor);
+          }
+          var reply = new CompletableFuture<WriteReply>();
+          var extended = context.withDeadline(Deadline.after(Duration.ofMinutes(1)));
+          held.complete(
+              new HeldWrite(
+                  context.caller().client(),
+                  () -> api.writes().writeAll(writes, extended, executor).getFirst().join(),
+                  reply));
+          return List.of(reply);
+        });
   }
 
   @Test

@@ -47,32 +47,31 @@ class EtcdSettingIT {
         .nodes(2)
         .set("watch.previous_values", "true")
         .beforeStart(cluster -> cluster.node(2).set("etcd.enabled", true))
-        .run(
-            cluster -> {
-              var survivor = cluster.node(2);
-              Await.until(
-                  "previous values are kept",
-                  Cluster.TIMEOUT,
-                  () ->
-                      put(survivor, "first")
-                          >= read(survivor, "history {}").getHistory().getOldestRevision(),
-                  cluster::describe);
-              long old = put(survivor, "old");
-              String refusal =
-                  quorate(cluster.node(1), "replication", "auto-failover", "off").expect(5).err();
-              assertTrue(refusal.contains(REASON) && refusal.contains("from n2"), refusal);
+        .run(cluster -> {
+          var survivor = cluster.node(2);
+          Await.until(
+              "previous values are kept",
+              Cluster.TIMEOUT,
+              () ->
+                  put(survivor, "first")
+                      >= read(survivor, "history {}").getHistory().getOldestRevision(),
+              cluster::describe);
+          long old = put(survivor, "old");
+          String refusal =
+              quorate(cluster.node(1), "replication", "auto-failover", "off").expect(5).err();
+          assertTrue(refusal.contains(REASON) && refusal.contains("from n2"), refusal);
 
-              cluster.node(1).kill();
-              cluster.checkSafetyOnly();
-              Await.until(
-                  "the leader steps down",
-                  Cluster.TIMEOUT,
-                  () -> cluster.readyLeader().isEmpty(),
-                  cluster::describe);
-              quorate(survivor, "recover", "quorum", "--accept-loss").expect(0);
-              put(survivor, "new");
-              awaitValue("old", survivor, old);
-            });
+          cluster.node(1).kill();
+          cluster.checkSafetyOnly();
+          Await.until(
+              "the leader steps down",
+              Cluster.TIMEOUT,
+              () -> cluster.readyLeader().isEmpty(),
+              cluster::describe);
+          quorate(survivor, "recover", "quorum", "--accept-loss").expect(0);
+          put(survivor, "new");
+          awaitValue("old", survivor, old);
+        });
   }
 
   @Test
@@ -81,27 +80,26 @@ class EtcdSettingIT {
         .inProcess()
         .nodes(1)
         .set("etcd.enabled", "true")
-        .run(
-            cluster -> {
-              var node = cluster.node(1);
-              put(node, "kept");
-              String name = node.client().admin().status().cluster();
-              node.terminate();
-              makeTemporaryPrimary(name, node);
-              cluster.start("n1");
-              Await.until(
-                  "the status says how to complete the recovery",
-                  Cluster.TIMEOUT,
-                  () -> quorate(node, "status").out().contains("temporary primary"),
-                  cluster::describe);
-              quorate(node, "recover", "quorum").expect(0);
-              Await.until(
-                  "the cluster is in consensus mode",
-                  Cluster.TIMEOUT,
-                  () -> quorate(node, "status").out().contains("consensus, "),
-                  cluster::describe);
-              awaitValue("kept", node, 0);
-            });
+        .run(cluster -> {
+          var node = cluster.node(1);
+          put(node, "kept");
+          String name = node.client().admin().status().cluster();
+          node.terminate();
+          makeTemporaryPrimary(name, node);
+          cluster.start("n1");
+          Await.until(
+              "the status says how to complete the recovery",
+              Cluster.TIMEOUT,
+              () -> quorate(node, "status").out().contains("temporary primary"),
+              cluster::describe);
+          quorate(node, "recover", "quorum").expect(0);
+          Await.until(
+              "the cluster is in consensus mode",
+              Cluster.TIMEOUT,
+              () -> quorate(node, "status").out().contains("consensus, "),
+              cluster::describe);
+          awaitValue("kept", node, 0);
+        });
   }
 
   /** Leaves a stopped node as if it had crashed in the first of a recovery's two epochs. */
@@ -126,87 +124,78 @@ class EtcdSettingIT {
         .nodes(1)
         .mirror("m1", "n1")
         .set("etcd.enabled", "true")
-        .run(
-            cluster -> {
-              var node = cluster.node(1);
-              awaitValue("", node, 1);
-              long first = put(node, "first");
-              long saved = put(node, "saved");
-              quorate(node, "backup", "create", repository.toString()).expect(0);
-              long lost = put(node, "lost");
-              quorate(
-                      node,
-                      "backup",
-                      "restore",
-                      repository.toString(),
-                      "--in-place",
-                      "--accept-loss")
-                  .expect(0);
-              long latest = put(node, "new");
-              awaitValue("first", node, first);
-              awaitValue("saved", node, saved);
-              assertFails(COMPACTED, () -> valueAt(node, lost));
+        .run(cluster -> {
+          var node = cluster.node(1);
+          awaitValue("", node, 1);
+          long first = put(node, "first");
+          long saved = put(node, "saved");
+          quorate(node, "backup", "create", repository.toString()).expect(0);
+          long lost = put(node, "lost");
+          quorate(node, "backup", "restore", repository.toString(), "--in-place", "--accept-loss")
+              .expect(0);
+          long latest = put(node, "new");
+          awaitValue("first", node, first);
+          awaitValue("saved", node, saved);
+          assertFails(COMPACTED, () -> valueAt(node, lost));
 
-              var mirror = cluster.node("m1");
-              cluster.start("m1");
-              Await.until(
-                  "the mirror has caught up",
-                  Cluster.TIMEOUT,
-                  () -> read(mirror, "get { key: 'k' }").getGet().getKv().getRevision() == latest,
-                  cluster::describe);
-              assertEquals(
-                  "first",
-                  read(mirror, "get { key: 'k' at_revision: %d }".formatted(first))
-                      .getGet()
-                      .getKv()
-                      .getValue()
-                      .toStringUtf8());
-              assertEquals(
-                  saved,
-                  read(mirror, "scan { at_revision: %d }".formatted(saved))
-                      .getScan()
-                      .getKvs(0)
-                      .getRevision());
-              assertFails("UNIMPLEMENTED: quorate: a mirror does not", () -> valueAt(mirror, 0));
-              node.client().admin().forcePromoteMirror(mirror.address());
-              cluster.checkSafetyOnly();
-              long promoted = put(mirror, "promoted");
-              awaitValue("promoted", mirror, promoted);
-              assertFails(COMPACTED, () -> valueAt(mirror, first));
-            });
+          var mirror = cluster.node("m1");
+          cluster.start("m1");
+          Await.until(
+              "the mirror has caught up",
+              Cluster.TIMEOUT,
+              () -> read(mirror, "get { key: 'k' }").getGet().getKv().getRevision() == latest,
+              cluster::describe);
+          assertEquals(
+              "first",
+              read(mirror, "get { key: 'k' at_revision: %d }".formatted(first))
+                  .getGet()
+                  .getKv()
+                  .getValue()
+                  .toStringUtf8());
+          assertEquals(
+              saved,
+              read(mirror, "scan { at_revision: %d }".formatted(saved))
+                  .getScan()
+                  .getKvs(0)
+                  .getRevision());
+          assertFails("UNIMPLEMENTED: quorate: a mirror does not", () -> valueAt(mirror, 0));
+          node.client().admin().forcePromoteMirror(mirror.address());
+          cluster.checkSafetyOnly();
+          long promoted = put(mirror, "promoted");
+          awaitValue("promoted", mirror, promoted);
+          assertFails(COMPACTED, () -> valueAt(mirror, first));
+        });
 
     Cluster.named("etcd-restored-as-primary")
         .inProcess()
         .nodes(1)
         .primary("async")
-        .beforeStart(
-            cluster ->
-                InProcessCli.run(
-                        "backup",
-                        "restore",
-                        repository.toString(),
-                        "--config=" + cluster.node(1).config())
-                    .expect(0))
-        .run(
-            cluster -> {
-              var node = cluster.node(1);
-              node.awaitLogged("turning off etcd.enabled", Cluster.TIMEOUT);
-              assertEquals("saved", quorate(node, "kv", "get", "k").expect(0).out().strip());
-              quorate(node, "replication", "auto-failover", "on").expect(0);
+        .beforeStart(cluster ->
+            InProcessCli.run(
+                    "backup",
+                    "restore",
+                    repository.toString(),
+                    "--config=" + cluster.node(1).config())
+                .expect(0))
+        .run(cluster -> {
+          var node = cluster.node(1);
+          node.awaitLogged("turning off etcd.enabled", Cluster.TIMEOUT);
+          assertEquals("saved", quorate(node, "kv", "get", "k").expect(0).out().strip());
+          quorate(node, "replication", "auto-failover", "on").expect(0);
 
-              // The stored mode overrides a configuration that claims consensus mode.
-              cluster.stop("n1");
-              node.start(
-                  "replication.role=none",
-                  "replication.mode=consensus",
-                  "members=n1=" + node.address(),
-                  "etcd.enabled=true");
-              node.awaitLogged("previousValues=true, etcdApi=false", Cluster.TIMEOUT);
-              node.awaitReady();
-              assertFails(REASON, () -> valueAt(node, 0));
-              String status = quorate(node, "status").out();
-              assertTrue(status.contains("etcd.enabled is not in effect"), status);
-            });
+          // The stored mode overrides a configuration that claims consensus mode.
+          cluster.stop("n1");
+          node.start(
+              "replication.role=none",
+              "replication.mode=consensus",
+              "members=n1=" + node.address(),
+              "etcd.enabled=true");
+          node.awaitLogged("previousValues=true, etcdApi=false", Cluster.TIMEOUT);
+          node.awaitReady();
+          assertFails(REASON, () -> valueAt(node, 0));
+          String status = quorate(node, "status").out();
+          assertTrue(status.contains("etcd.enabled is not in effect"), status);
+        });
   }
 
   private static CliRunner.Result quorate(ClusterNode node, String... args) {

@@ -245,44 +245,37 @@ class EtcdWatchIT {
       throws Exception {
     EtcdCluster.named("etcd-watch-restore")
         .nodes(1)
-        .run(
-            single -> {
-              String endpoints = "--endpoints=" + single.node(1).address();
-              Channel connection = EtcdCluster.channel(single, single.node(1));
-              String watch = "key: 'k' prev_kv: true start_revision: ";
-              var before = new WatchClient(connection);
-              before.create(watch + 1);
-              long kept = put(single.client().kv(), "k");
-              InProcessCli.run("backup", "create", backups.toString(), endpoints).expect(0);
-              long lost = put(single.client().kv(), "k");
-              assertEquals(List.of(kept, lost), before.drainRevisions());
+        .run(single -> {
+          String endpoints = "--endpoints=" + single.node(1).address();
+          Channel connection = EtcdCluster.channel(single, single.node(1));
+          String watch = "key: 'k' prev_kv: true start_revision: ";
+          var before = new WatchClient(connection);
+          before.create(watch + 1);
+          long kept = put(single.client().kv(), "k");
+          InProcessCli.run("backup", "create", backups.toString(), endpoints).expect(0);
+          long lost = put(single.client().kv(), "k");
+          assertEquals(List.of(kept, lost), before.drainRevisions());
 
-              InProcessCli.run(
-                      "backup",
-                      "restore",
-                      backups.toString(),
-                      "--in-place",
-                      "--accept-loss",
-                      endpoints)
-                  .expect(0);
-              var ended =
-                  assertThrows(StatusException.class, () -> before.call().read()).getStatus();
-              assertEquals(Status.Code.UNAVAILABLE, ended.getCode());
-              assertFalse(
-                  ended.toString().contains("etcdserver: no leader"), "clients would not resume");
+          InProcessCli.run(
+                  "backup", "restore", backups.toString(), "--in-place", "--accept-loss", endpoints)
+              .expect(0);
+          var ended = assertThrows(StatusException.class, () -> before.call().read()).getStatus();
+          assertEquals(Status.Code.UNAVAILABLE, ended.getCode());
+          assertFalse(
+              ended.toString().contains("etcdserver: no leader"), "clients would not resume");
 
-              single.awaitAllServing();
-              try (var after = new WatchClient(connection)) {
-                long jump = after.compaction(watch + (lost + 1));
-                assertTrue(jump > lost + 1);
-                after.create(watch + jump);
-                assertEquals(List.of(), after.drain());
-                put(single.recreateClient().client().kv(), "k");
-                var event = after.next().getEvents(0);
-                assertEquals(jump + 1, event.getKv().getModRevision());
-                assertEquals(kept, event.getPrevKv().getModRevision());
-              }
-            });
+          single.awaitAllServing();
+          try (var after = new WatchClient(connection)) {
+            long jump = after.compaction(watch + (lost + 1));
+            assertTrue(jump > lost + 1);
+            after.create(watch + jump);
+            assertEquals(List.of(), after.drain());
+            put(single.recreateClient().client().kv(), "k");
+            var event = after.next().getEvents(0);
+            assertEquals(jump + 1, event.getKv().getModRevision());
+            assertEquals(kept, event.getPrevKv().getModRevision());
+          }
+        });
   }
 
   @Test
@@ -303,30 +296,29 @@ class EtcdWatchIT {
     EtcdCluster.named("etcd-watch-start")
         .nodes(1)
         .beforeStart(created -> created.node(1).intercept(failOnce))
-        .run(
-            single -> {
-              // On full disks, a write trims the revision that precedes it.
-              Supplier<RequestException> trimmed =
-                  () -> {
-                    put(single.client().kv(), "k");
-                    return RequestException.of(
-                        ErrorCode.CURSOR_EXPIRED, Outcome.NOT_APPLIED, "injected");
-                  };
-              try (var watches = new WatchClient(EtcdCluster.channel(single, single.node(1)))) {
-                failures.add(trimmed);
-                watches.create("key: 'k' prev_kv: true");
-                assertEquals(List.of(put(single.client().kv(), "k")), watches.drainRevisions());
+        .run(single -> {
+          // On full disks, a write trims the revision that precedes it.
+          Supplier<RequestException> trimmed =
+              () -> {
+                put(single.client().kv(), "k");
+                return RequestException.of(
+                    ErrorCode.CURSOR_EXPIRED, Outcome.NOT_APPLIED, "injected");
+              };
+          try (var watches = new WatchClient(EtcdCluster.channel(single, single.node(1)))) {
+            failures.add(trimmed);
+            watches.create("key: 'k' prev_kv: true");
+            assertEquals(List.of(put(single.client().kv(), "k")), watches.drainRevisions());
 
-                failures.add(() -> RequestException.overloaded(20, "injected"));
-                watches.send("create_request { key: 'k' }");
-                EtcdCluster.assertFails(Status.Code.UNAVAILABLE, "injected", watches.call()::read);
-              }
-              try (var watches = new WatchClient(EtcdCluster.channel(single, single.node(1)))) {
-                failures.addAll(Collections.nCopies(20, trimmed));
-                watches.send("create_request { key: 'k' }");
-                EtcdCluster.assertFails(Status.Code.UNAVAILABLE, "injected", watches.call()::read);
-              }
-            });
+            failures.add(() -> RequestException.overloaded(20, "injected"));
+            watches.send("create_request { key: 'k' }");
+            EtcdCluster.assertFails(Status.Code.UNAVAILABLE, "injected", watches.call()::read);
+          }
+          try (var watches = new WatchClient(EtcdCluster.channel(single, single.node(1)))) {
+            failures.addAll(Collections.nCopies(20, trimmed));
+            watches.send("create_request { key: 'k' }");
+            EtcdCluster.assertFails(Status.Code.UNAVAILABLE, "injected", watches.call()::read);
+          }
+        });
   }
 
   @Test
@@ -334,35 +326,33 @@ class EtcdWatchIT {
     EtcdCluster.named("etcd-watch-auth")
         .nodes(1)
         .tls()
-        .run(
-            secure -> {
-              var auth = secure.client().admin().auth();
-              for (String prefix : List.of("a", "b")) {
-                auth.createRole(prefix, List.of(Grant.keys(Permission.READ, prefix)));
-              }
-              auth.createUser("app", List.of("a", "b"));
-              auth.enable();
-              String denied =
-                  "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
-              var connection = secure.connect(secure.node(1), secure.security().issueClient("app"));
-              secure.onClose(connection::shutdownNow);
-              try (var app = new WatchClient(connection)) {
-                assertEquals(denied, app.refusal("key: 'a' range_end: 'c0'"));
-                assertEquals(denied, app.refusal("key: 'a' range_end: '\\0'"));
-                long both = app.create("key: 'a5' range_end: 'b5' prev_kv: true").getWatchId();
-                app.create("key: 'a'");
+        .run(secure -> {
+          var auth = secure.client().admin().auth();
+          for (String prefix : List.of("a", "b")) {
+            auth.createRole(prefix, List.of(Grant.keys(Permission.READ, prefix)));
+          }
+          auth.createUser("app", List.of("a", "b"));
+          auth.enable();
+          String denied = "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
+          var connection = secure.connect(secure.node(1), secure.security().issueClient("app"));
+          secure.onClose(connection::shutdownNow);
+          try (var app = new WatchClient(connection)) {
+            assertEquals(denied, app.refusal("key: 'a' range_end: 'c0'"));
+            assertEquals(denied, app.refusal("key: 'a' range_end: '\\0'"));
+            long both = app.create("key: 'a5' range_end: 'b5' prev_kv: true").getWatchId();
+            app.create("key: 'a'");
 
-                auth.revokeRole("app", "b");
-                put(secure.client().kv(), "b1");
-                assertEquals(
-                    WatchResponse.newBuilder()
-                        .setWatchId(both)
-                        .setCanceled(true)
-                        .setCancelReason(denied)
-                        .build(),
-                    app.next().toBuilder().clearHeader().build());
-                assertEquals(List.of(put(secure.client().kv(), "a")), app.drainRevisions());
-              }
-            });
+            auth.revokeRole("app", "b");
+            put(secure.client().kv(), "b1");
+            assertEquals(
+                WatchResponse.newBuilder()
+                    .setWatchId(both)
+                    .setCanceled(true)
+                    .setCancelReason(denied)
+                    .build(),
+                app.next().toBuilder().clearHeader().build());
+            assertEquals(List.of(put(secure.client().kv(), "a")), app.drainRevisions());
+          }
+        });
   }
 }

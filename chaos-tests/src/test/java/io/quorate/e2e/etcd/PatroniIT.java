@@ -37,24 +37,23 @@ class PatroniIT {
     Cluster.named("patroni-4")
         .tls()
         .set("etcd.enabled", "true")
-        .run(
-            cluster -> {
-              Auth auth = cluster.client().admin().auth();
-              auth.createRole(
-                  "patroni",
-                  List.of(
-                      Grant.keys(Permission.READ, "/service/orders/"),
-                      Grant.keys(Permission.WRITE, "/service/orders/")));
-              auth.createUser("patroni", List.of("patroni"));
-              run(
-                  cluster,
-                  "patroni-4",
-                  "%s, protocol: https, cacert: '%s', username: patroni, password: '%s'"
-                      .formatted(
-                          hosts(cluster),
-                          cluster.security().certificates().ca(),
-                          auth.createToken("patroni", "test").secret()));
-            });
+        .run(cluster -> {
+          Auth auth = cluster.client().admin().auth();
+          auth.createRole(
+              "patroni",
+              List.of(
+                  Grant.keys(Permission.READ, "/service/orders/"),
+                  Grant.keys(Permission.WRITE, "/service/orders/")));
+          auth.createUser("patroni", List.of("patroni"));
+          run(
+              cluster,
+              "patroni-4",
+              "%s, protocol: https, cacert: '%s', username: patroni, password: '%s'"
+                  .formatted(
+                      hosts(cluster),
+                      cluster.security().certificates().ca(),
+                      auth.createToken("patroni", "test").secret()));
+        });
   }
 
   private static String hosts(Cluster cluster) {

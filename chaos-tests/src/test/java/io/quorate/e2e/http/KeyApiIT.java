@@ -406,13 +406,12 @@ class KeyApiIT {
   void theJavaClientRecognizesTheHttpPort() {
     try (var client = QuorateClient.connect(primaryUrl + "?timeout=200ms")) {
       await()
-          .until(
-              () -> {
-                String failure =
-                    assertThrows(QuorateException.class, () -> client.kv().get("k")).toString();
-                assertFalse(failure.contains("unknown reason"), failure);
-                return failure.contains("is the HTTP port");
-              });
+          .until(() -> {
+            String failure =
+                assertThrows(QuorateException.class, () -> client.kv().get("k")).toString();
+            assertFalse(failure.contains("unknown reason"), failure);
+            return failure.contains("is the HTTP port");
+          });
     }
   }
 

@@ -235,19 +235,18 @@ class ProxyIT {
         .tls()
         .primary("semi-sync")
         .beforeStart(ProxyIT::issueCertificates)
-        .run(
-            own -> {
-              own.stop("n2", "n3");
-              await().until(() -> own.node("n1").httpGet("/leader").startsWith("503"));
-              try (var proxy = new HaProxy(own)) {
-                // Every server counts as up until its first check.
-                for (String backend : List.of("leader", "replicas")) {
-                  await().until(() -> proxy.log().contains(backend + "' has no server"));
-                }
-                await().until(() -> isRouted(own, proxy.replicasUrl()));
-              }
-              own.checkSafetyOnly();
-            });
+        .run(own -> {
+          own.stop("n2", "n3");
+          await().until(() -> own.node("n1").httpGet("/leader").startsWith("503"));
+          try (var proxy = new HaProxy(own)) {
+            // Every server counts as up until its first check.
+            for (String backend : List.of("leader", "replicas")) {
+              await().until(() -> proxy.log().contains(backend + "' has no server"));
+            }
+            await().until(() -> isRouted(own, proxy.replicasUrl()));
+          }
+          own.checkSafetyOnly();
+        });
   }
 
   private static boolean isRouted(Cluster target, String url) throws InterruptedException {
@@ -264,18 +263,17 @@ class ProxyIT {
     await()
         .atMost(Duration.ofSeconds(20))
         .ignoreExceptionsInstanceOf(IOException.class)
-        .untilAsserted(
-            () -> {
-              var reached = new TreeSet<String>();
-              for (int i = 0; i < 3; i++) {
-                try (var client = cluster.security().newHttpClient()) {
-                  var response = client.send(request(url, "GET /status"), BodyHandlers.ofString());
-                  reached.add(json(200, response).path("id").asText());
-                }
-              }
-              assertEquals(
-                  nodes.stream().map(ClusterNode::name).sorted().toList(), List.copyOf(reached));
-            });
+        .untilAsserted(() -> {
+          var reached = new TreeSet<String>();
+          for (int i = 0; i < 3; i++) {
+            try (var client = cluster.security().newHttpClient()) {
+              var response = client.send(request(url, "GET /status"), BodyHandlers.ofString());
+              reached.add(json(200, response).path("id").asText());
+            }
+          }
+          assertEquals(
+              nodes.stream().map(ClusterNode::name).sorted().toList(), List.copyOf(reached));
+        });
   }
 
   private NginxProxy proxy(List<ClusterNode> upstreams) throws IOException {

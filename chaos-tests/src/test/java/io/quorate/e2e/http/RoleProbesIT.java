@@ -56,10 +56,9 @@ class RoleProbesIT {
 
   private static void expect(ClusterNode node, String path, String pattern) {
     await()
-        .untilAsserted(
-            () -> {
-              String response = node.httpGet(path);
-              assertTrue(response.matches("(?s)" + pattern + ".*"), response);
-            });
+        .untilAsserted(() -> {
+          String response = node.httpGet(path);
+          assertTrue(response.matches("(?s)" + pattern + ".*"), response);
+        });
   }
 }

@@ -112,12 +112,11 @@ class LocksIT {
 
       var thread = new CompletableFuture<Thread>();
       var waiter =
-          inBackground(
-              () -> {
-                thread.complete(Thread.currentThread());
-                assertThrows(CancelledException.class, () -> locks.acquire("busy"));
-                return Thread.interrupted();
-              });
+          inBackground(() -> {
+            thread.complete(Thread.currentThread());
+            assertThrows(CancelledException.class, () -> locks.acquire("busy"));
+            return Thread.interrupted();
+          });
       awaitWaiters("busy", 1);
       thread.join().interrupt();
       assertTrue(waiter.join(), "the interrupt status must stay set");

@@ -36,14 +36,13 @@ class RemainingTimeIT {
     var firstSeenMs = new HashMap<Long, Long>();
     await()
         .atMost(Duration.ofSeconds(15))
-        .until(
-            () -> {
-              long earlierIndex = leader.status().raft().appliedIndex();
-              long remainingMs = read(leader, path, "remaining_ms");
-              firstSeenMs.putIfAbsent(earlierIndex, remainingMs);
-              long index = leader.status().raft().appliedIndex();
-              return firstSeenMs.getOrDefault(index, 0L) - remainingMs > 3000;
-            });
+        .until(() -> {
+          long earlierIndex = leader.status().raft().appliedIndex();
+          long remainingMs = read(leader, path, "remaining_ms");
+          firstSeenMs.putIfAbsent(earlierIndex, remainingMs);
+          long index = leader.status().raft().appliedIndex();
+          return firstSeenMs.getOrDefault(index, 0L) - remainingMs > 3000;
+        });
 
     // These nodes receive the lease long after it was granted.
     cluster.start(late.name(), "m1", "m2");
@@ -66,13 +65,12 @@ class RemainingTimeIT {
     node.client().kv().put("k", "v", PutOptions.defaults().withTtl(TTL));
     await()
         .atMost(Duration.ofSeconds(8))
-        .until(
-            () -> {
-              long index = node.status().raft().appliedIndex();
-              long earlierMs = read(node, "/v1/keys/k", "ttl_ms");
-              return earlierMs > read(node, "/v1/keys/k", "ttl_ms")
-                  && index == node.status().raft().appliedIndex();
-            });
+        .until(() -> {
+          long index = node.status().raft().appliedIndex();
+          long earlierMs = read(node, "/v1/keys/k", "ttl_ms");
+          return earlierMs > read(node, "/v1/keys/k", "ttl_ms")
+              && index == node.status().raft().appliedIndex();
+        });
   }
 
   private static long read(ClusterNode node, String path, String field) throws Exception {

@@ -148,11 +148,10 @@ class WatchStartIT {
         positions.put(event.kv().orElseThrow().valueString(), order.size());
         order.add(event.kv().orElseThrow().valueString());
       }
-      received.forEach(
-          (write, values) -> {
-            int next = Objects.requireNonNull(positions.get(write.value)) + 1;
-            assertEquals(order.subList(next, next + EVENTS_PER_WATCH), values, node + " " + write);
-          });
+      received.forEach((write, values) -> {
+        int next = Objects.requireNonNull(positions.get(write.value)) + 1;
+        assertEquals(order.subList(next, next + EVENTS_PER_WATCH), values, node + " " + write);
+      });
       assertTrue(
           received.keySet().stream().anyMatch(write -> write.info.token().operation() != 0),
           "no put was tentative");

@@ -156,11 +156,10 @@ class WatchesAndLocksIT {
     var revisions = new ArrayList<Long>();
     var _ = client.admin().startResync("n2");
     await()
-        .until(
-            () -> {
-              revisions.add(client.kv().put("k/1", "v").revision());
-              return client.admin().resyncStatus("n2").state() == ResyncStatus.State.DONE;
-            });
+        .until(() -> {
+          revisions.add(client.kv().put("k/1", "v").revision());
+          return client.admin().resyncStatus("n2").state() == ResyncStatus.State.DONE;
+        });
     revisions.add(client.kv().put("k/1", "v").revision());
     revisions.forEach(revision -> assertEquals(revision, next(watch).revision()));
 

@@ -151,10 +151,9 @@ class FileReplicaIT {
     Kv reads = replica.client().kv().withConsistency(Consistency.EVENTUAL);
     var done = new AtomicBoolean();
     var reader =
-        CompletableFuture.runAsync(
-            () -> {
-              while (!done.get()) assertContains(send(replica, "GET", "/kv/get/k"), "200 ");
-            });
+        CompletableFuture.runAsync(() -> {
+          while (!done.get()) assertContains(send(replica, "GET", "/kv/get/k"), "200 ");
+        });
     try (var scan = reads.scan(ScanOptions.prefix("scan/").withPageBytes(100_000))) {
       var records = scan.iterator();
       records.next();

@@ -219,10 +219,9 @@ class LogShippingServiceIT {
       }
       assertTrue(
           leader.status().getMirrorsList().stream()
-              .anyMatch(
-                  it ->
-                      it.getName().equals("m1")
-                          && it.getUpstream().equals(follower.node.status().getId())));
+              .anyMatch(it ->
+                  it.getName().equals("m1")
+                      && it.getUpstream().equals(follower.node.status().getId())));
     }
     await()
         .until(

@@ -107,11 +107,10 @@ class MirrorsAndArchiveIT {
       var kv = client.kv();
       // A put is not tentative if the witness happens to store it before the leader replies.
       await()
-          .until(
-              () -> {
-                kv.put("tentative", "earlier");
-                return kv.put("tentative", "last").tentative();
-              });
+          .until(() -> {
+            kv.put("tentative", "earlier");
+            return kv.put("tentative", "last").tentative();
+          });
       assertEquals(Optional.of("last"), client("m2").kv().get("tentative").valueString());
       assertEquals(Optional.empty(), putOnce("n1").headers().firstValue("Idempotency-Replayed"));
 

@@ -83,20 +83,18 @@ class LoadIT {
       // The queries must take longer than the import, and one of them must be sampled as slow.
       await()
           .atMost(Cluster.TIMEOUT)
-          .untilAsserted(
-              () -> {
-                for (int i = 0; i < 20; i++) {
-                  clients.get(11).collection("orders").query(Filter.eq("status", "refunded"));
-                }
-                assertPrints("top --sort time", "\nCOLLECTION .*\norders .* \\d{5,} +app 11@");
-                String slow =
-                    assertPrints(
-                        "top --sort time --limit 50",
-                        "orders by status from app 11@.*\\R.*execute .*scanned 30\\d\\d\\R");
-                assertFalse(slow.contains("refunded"), slow);
+          .untilAsserted(() -> {
+            for (int i = 0; i < 20; i++) {
+              clients.get(11).collection("orders").query(Filter.eq("status", "refunded"));
+            }
+            assertPrints("top --sort time", "\nCOLLECTION .*\norders .* \\d{5,} +app 11@");
+            String slow =
                 assertPrints(
-                    "top --limit 1", "^Last .*(\n.+)*\napp 11@.*: \\d+% of execution time\n");
-              });
+                    "top --sort time --limit 50",
+                    "orders by status from app 11@.*\\R.*execute .*scanned 30\\d\\d\\R");
+            assertFalse(slow.contains("refunded"), slow);
+            assertPrints("top --limit 1", "^Last .*(\n.+)*\napp 11@.*: \\d+% of execution time\n");
+          });
       run("collection alter orders --add-index status --wait").expect(0);
 
       for (int i = 0; i < 40; i++) {
@@ -120,26 +118,24 @@ class LoadIT {
         .inProcess()
         .nodes(1)
         .set("log.slow_request_threshold", "1d")
-        .run(
-            own -> {
-              var orders = own.client().collection("orders");
-              orders.create(CollectionOptions.documents());
-              orders.upsertAll(
-                  IntStream.range(0, 5000).mapToObj(i -> Document.of("o" + i)).toList());
-              orders.query(Filter.eq("carrier", "x"));
-              var node = own.leader();
-              var leaker = node.clientBuilder().clientName("leaker").build();
-              try (leaker;
-                  var _ = own.client().kv().watch("older").open();
-                  var _ = leaker.kv().watch("leak/1").open();
-                  var _ = leaker.kv().watch("leak/2").open()) {
-                String top = node.httpGet("/v1/cluster/top");
-                String watches = node.httpGet("/v1/cluster/watches?limit=1");
-                assertAll(
-                    () -> assertTrue(top.contains("carrier"), top),
-                    () -> assertTrue(watches.contains("leak/"), watches));
-              }
-            });
+        .run(own -> {
+          var orders = own.client().collection("orders");
+          orders.create(CollectionOptions.documents());
+          orders.upsertAll(IntStream.range(0, 5000).mapToObj(i -> Document.of("o" + i)).toList());
+          orders.query(Filter.eq("carrier", "x"));
+          var node = own.leader();
+          var leaker = node.clientBuilder().clientName("leaker").build();
+          try (leaker;
+              var _ = own.client().kv().watch("older").open();
+              var _ = leaker.kv().watch("leak/1").open();
+              var _ = leaker.kv().watch("leak/2").open()) {
+            String top = node.httpGet("/v1/cluster/top");
+            String watches = node.httpGet("/v1/cluster/watches?limit=1");
+            assertAll(
+                () -> assertTrue(top.contains("carrier"), top),
+                () -> assertTrue(watches.contains("leak/"), watches));
+          }
+        });
   }
 
   @Test

@@ -113,12 +113,11 @@ class TracingIT {
     return trace.stream()
         .filter(span -> span.parentId().equals(parentId))
         .sorted(Comparator.comparingLong(ReceivedSpan::startNanos))
-        .map(
-            span -> {
-              String children = tree(trace, span.id());
-              String self = span.source() + " " + span.name();
-              return children.isEmpty() ? self : self + "(" + children + ")";
-            })
+        .map(span -> {
+          String children = tree(trace, span.id());
+          String self = span.source() + " " + span.name();
+          return children.isEmpty() ? self : self + "(" + children + ")";
+        })
         .collect(Collectors.joining(", "));
   }
 
@@ -136,17 +135,16 @@ class TracingIT {
   @Test
   void oneTraceFollowsAWriteToItsApplyAndAReadThroughItsBarrier() throws IOException {
     String trace =
-        inTrace(
-            () -> {
-              client.kv().withWriteConcern(WriteConcern.ALL).put("private-key", "private-value");
-              var _ = client.kv().get("private-key");
-              assertThrows(
-                  PreconditionFailedException.class,
-                  () ->
-                      client
-                          .kv()
-                          .put("private-key", "private-value", PutOptions.defaults().ifAbsent()));
-            });
+        inTrace(() -> {
+          client.kv().withWriteConcern(WriteConcern.ALL).put("private-key", "private-value");
+          var _ = client.kv().get("private-key");
+          assertThrows(
+              PreconditionFailedException.class,
+              () ->
+                  client
+                      .kv()
+                      .put("private-key", "private-value", PutOptions.defaults().ifAbsent()));
+        });
     String put = "app put(" + FORWARDED_PUT + ")";
     awaitTree("app checkout(" + put + ", app get(" + GET + "), " + put + ")", trace, "");
 
@@ -236,11 +234,10 @@ class TracingIT {
     try (var collector = new FakeCollector()) {
       samplingNode(collector.url() + "/").client().kv().put("a", "1");
       await()
-          .until(
-              () ->
-                  collector.all().stream()
-                      .filter(span -> span.source().equals("n1") && span.parentId().isEmpty())
-                      .anyMatch(span -> span.name().equals("put")));
+          .until(() ->
+              collector.all().stream()
+                  .filter(span -> span.source().equals("n1") && span.parentId().isEmpty())
+                  .anyMatch(span -> span.name().equals("put")));
     }
   }
 

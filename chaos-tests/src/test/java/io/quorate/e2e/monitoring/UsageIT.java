@@ -45,33 +45,31 @@ class UsageIT {
     Path link = Files.createLink(node.data().resolve("link"), node.data().resolve("FORMAT"));
     await()
         .atMost(Cluster.TIMEOUT)
-        .untilAsserted(
-            () -> {
-              JsonNode disks = json("usage").get("disks");
-              assertEquals(List.of("n1", "m1"), disks.findValuesAsText("node"));
-              for (JsonNode disk : disks) {
-                long sum = 0;
-                for (String part :
-                    "state change_log raft_log index snapshot ballast other".split(" ", -1)) {
-                  sum += disk.get(part + "_bytes").asLong();
-                }
-                Path data = cluster.node(disk.get("node").asText()).data();
-                assertEquals(du(data), sum);
-                assertEquals(sum, disk.get("total_bytes").asLong());
-                Path library = data.resolve("native");
-                long unexplained =
-                    disk.get("other_bytes").asLong() - (Files.exists(library) ? du(library) : 0);
-                assertTrue(unexplained < 1 << 20, disk::toString);
-              }
-              assertEquals(
-                  du(node.group().resolve("current")), disks.at("/0/raft_log_bytes").asLong());
-              long changeLog = disks.at("/0/change_log_bytes").asLong();
-              assertTrue(changeLog > 32_000_000 && changeLog < 65_000_000, disks::toString);
-              String metric = "(?s).*\nquorate_change_log_size_bytes\\S* (\\S+).*";
-              assertEquals(
-                  changeLog,
-                  (long) Double.parseDouble(node.httpGet("/metrics").replaceAll(metric, "$1")));
-            });
+        .untilAsserted(() -> {
+          JsonNode disks = json("usage").get("disks");
+          assertEquals(List.of("n1", "m1"), disks.findValuesAsText("node"));
+          for (JsonNode disk : disks) {
+            long sum = 0;
+            for (String part :
+                "state change_log raft_log index snapshot ballast other".split(" ", -1)) {
+              sum += disk.get(part + "_bytes").asLong();
+            }
+            Path data = cluster.node(disk.get("node").asText()).data();
+            assertEquals(du(data), sum);
+            assertEquals(sum, disk.get("total_bytes").asLong());
+            Path library = data.resolve("native");
+            long unexplained =
+                disk.get("other_bytes").asLong() - (Files.exists(library) ? du(library) : 0);
+            assertTrue(unexplained < 1 << 20, disk::toString);
+          }
+          assertEquals(du(node.group().resolve("current")), disks.at("/0/raft_log_bytes").asLong());
+          long changeLog = disks.at("/0/change_log_bytes").asLong();
+          assertTrue(changeLog > 32_000_000 && changeLog < 65_000_000, disks::toString);
+          String metric = "(?s).*\nquorate_change_log_size_bytes\\S* (\\S+).*";
+          assertEquals(
+              changeLog,
+              (long) Double.parseDouble(node.httpGet("/metrics").replaceAll(metric, "$1")));
+        });
     Files.delete(link);
   }
 

@@ -80,10 +80,9 @@ class FatalErrorIT {
     public static void main(String[] arguments) {
       KvApi.Interceptor failing =
           api -> {
-            Thread.startVirtualThread(
-                () -> {
-                  throw new AssertionError("injected");
-                });
+            Thread.startVirtualThread(() -> {
+              throw new AssertionError("injected");
+            });
             return api;
           };
       System.exit(Main.run(arguments, List.of(failing)));

@@ -35,36 +35,33 @@ class NameServerOutageIT {
   void aNodeReconnectsWhileLookupsHangOrFailAndThenFollowsAChangedAddress() throws Exception {
     Cluster.named("name-server-outage")
         .jvm(List.of("-Dhttps.proxyHost=127.0.0.1", "-Dhttps.proxyPort=1"))
-        .environment(
-            node ->
-                Map.of(
-                    "JAVA_TOOL_OPTIONS",
-                    "-Djdk.net.hosts.file=" + hostsFiles + "/" + node.get("NODE")))
+        .environment(node ->
+            Map.of(
+                "JAVA_TOOL_OPTIONS", "-Djdk.net.hosts.file=" + hostsFiles + "/" + node.get("NODE")))
         .beforeStart(this::useNames)
-        .run(
-            cluster -> {
-              // The test's clients know neither the names nor the changed address.
-              cluster.checkSafetyOnly();
-              var leader = cluster.leader();
-              var first = cluster.followers().get(0);
-              var second = cluster.followers().get(1);
-              awaitServes(first);
+        .run(cluster -> {
+          // The test's clients know neither the names nor the changed address.
+          cluster.checkSafetyOnly();
+          var leader = cluster.leader();
+          var first = cluster.followers().get(0);
+          var second = cluster.followers().get(1);
+          awaitServes(first);
 
-              try (var _ = hangLookups(leader)) {
-                first.kill();
-                replaceFollower(leader, second, first);
-                awaitServes(first);
-                replaceHosts(leader, List.of());
-              }
-              replaceFollower(leader, first, second);
+          try (var _ = hangLookups(leader)) {
+            first.kill();
+            replaceFollower(leader, second, first);
+            awaitServes(first);
+            replaceHosts(leader, List.of());
+          }
+          replaceFollower(leader, first, second);
 
-              for (var node : cluster.nodes()) {
-                replaceHosts(node, hosts(cluster, Map.of(first, "127.0.0.2")));
-              }
-              first.start("listen.host=127.0.0.2");
-              second.kill();
-              awaitServes(leader);
-            });
+          for (var node : cluster.nodes()) {
+            replaceHosts(node, hosts(cluster, Map.of(first, "127.0.0.2")));
+          }
+          first.start("listen.host=127.0.0.2");
+          second.kill();
+          awaitServes(leader);
+        });
   }
 
   /** Makes the leader's quorum depend on new connections to a follower that it has lost. */
@@ -114,12 +111,11 @@ class NameServerOutageIT {
     await(node + " serves a write and a linearizable read")
         .atMost(Duration.ofSeconds(30))
         .ignoreExceptions()
-        .untilAsserted(
-            () -> {
-              var value = UUID.randomUUID().toString();
-              node.direct().put("key", value, REQUEST_TIMEOUT);
-              var read = node.direct().get("key", Consistency.LINEARIZABLE, REQUEST_TIMEOUT);
-              assertEquals(Optional.of(value), read.value());
-            });
+        .untilAsserted(() -> {
+          var value = UUID.randomUUID().toString();
+          node.direct().put("key", value, REQUEST_TIMEOUT);
+          var read = node.direct().get("key", Consistency.LINEARIZABLE, REQUEST_TIMEOUT);
+          assertEquals(Optional.of(value), read.value());
+        });
   }
 }

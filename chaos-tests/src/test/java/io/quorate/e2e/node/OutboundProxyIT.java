@@ -62,24 +62,23 @@ class OutboundProxyIT {
           .set("backup.repository", "s3://bucket/prefix")
           .set("backup.archive", "true")
           .allowErrors("s3://bucket/prefix")
-          .run(
-              cluster -> {
-                var tunneled = embedderError(cluster, "tunneled", "https://embedder.test/v1");
-                assertTrue(tunneled.contains("(through the proxy)"), tunneled);
-                assertFalse(tunneled.contains("secret"), tunneled);
-                awaitRequest("CONNECT embedder.test:443 ", AUTHORIZATION);
+          .run(cluster -> {
+            var tunneled = embedderError(cluster, "tunneled", "https://embedder.test/v1");
+            assertTrue(tunneled.contains("(through the proxy)"), tunneled);
+            assertFalse(tunneled.contains("secret"), tunneled);
+            awaitRequest("CONNECT embedder.test:443 ", AUTHORIZATION);
 
-                embedderError(cluster, "plain", "http://embedder.test/v1");
-                awaitRequest("POST http://embedder.test/v1/embeddings ", AUTHORIZATION);
+            embedderError(cluster, "plain", "http://embedder.test/v1");
+            awaitRequest("POST http://embedder.test/v1/embeddings ", AUTHORIZATION);
 
-                var direct = embedderError(cluster, "direct", "http://a.internal.test/v1");
-                assertFalse(direct.contains("proxy"), direct);
+            var direct = embedderError(cluster, "direct", "http://a.internal.test/v1");
+            assertFalse(direct.contains("proxy"), direct);
 
-                awaitRequest("CONNECT s3.test:443 ", AUTHORIZATION);
-                awaitRequest("POST http://collector.test:4318/v1/traces ", "");
-                assertFalse(requests.toString().contains("internal.test"), requests::toString);
-                assertFalse(cluster.node(1).log().lines().toString().contains("secret"));
-              });
+            awaitRequest("CONNECT s3.test:443 ", AUTHORIZATION);
+            awaitRequest("POST http://collector.test:4318/v1/traces ", "");
+            assertFalse(requests.toString().contains("internal.test"), requests::toString);
+            assertFalse(cluster.node(1).log().lines().toString().contains("secret"));
+          });
     }
   }
 
@@ -96,11 +95,10 @@ class OutboundProxyIT {
 
   private void awaitRequest(String start, String header) {
     await()
-        .untilAsserted(
-            () ->
-                assertTrue(
-                    requests.stream().anyMatch(it -> it.startsWith(start) && it.contains(header)),
-                    () -> "expected " + start + "in " + requests));
+        .untilAsserted(() ->
+            assertTrue(
+                requests.stream().anyMatch(it -> it.startsWith(start) && it.contains(header)),
+                () -> "expected " + start + "in " + requests));
   }
 
   private void refuseAll(ServerSocket proxy) {

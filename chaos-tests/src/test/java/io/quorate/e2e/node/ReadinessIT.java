@@ -54,11 +54,10 @@ class ReadinessIT {
     await()
         .pollInterval(ofMillis(10))
         .atMost(ofSeconds(30))
-        .until(
-            () -> {
-              cluster.leader().direct().put("key", "value", Cluster.TIMEOUT);
-              return !passes(follower, "/readyz");
-            });
+        .until(() -> {
+          cluster.leader().direct().put("key", "value", Cluster.TIMEOUT);
+          return !passes(follower, "/readyz");
+        });
     assertTrue(passes(follower, "/livez"));
 
     follower.faults().end();
@@ -123,12 +122,11 @@ class ReadinessIT {
     long cutNanos = System.nanoTime();
     await()
         .atMost(Cluster.TIMEOUT)
-        .until(
-            () -> {
-              long sinceCutMs = (System.nanoTime() - cutNanos) / 1_000_000;
-              minority.forEach(node -> assertTrue(stalenessMs(node) >= sinceCutMs, node::name));
-              return sinceCutMs > 3000;
-            });
+        .until(() -> {
+          long sinceCutMs = (System.nanoTime() - cutNanos) / 1_000_000;
+          minority.forEach(node -> assertTrue(stalenessMs(node) >= sinceCutMs, node::name));
+          return sinceCutMs > 3000;
+        });
     for (var node : minority) {
       var _ = node.direct().get("key", ofSeconds(30), ofSeconds(5));
       assertThrows(

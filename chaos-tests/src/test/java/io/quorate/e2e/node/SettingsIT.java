@@ -156,10 +156,8 @@ class SettingsIT {
   private static void awaitWarnings(ClusterNode node, String... expected) {
     await()
         .atMost(TIMEOUT)
-        .untilAsserted(
-            () ->
-                assertEquals(
-                    List.of(expected), node.client().admin().status().health().warnings()));
+        .untilAsserted(() ->
+            assertEquals(List.of(expected), node.client().admin().status().health().warnings()));
   }
 
   private static Result run(ClusterNode node, String line) {

@@ -116,13 +116,12 @@ class PromotionProtocolIT {
     var stop = new AtomicBoolean();
     var client = cluster.client();
     var writer =
-        CompletableFuture.runAsync(
-            () -> {
-              for (var i = 0; !stop.get(); i++) {
-                client.kv().put("key/" + i, "v" + i);
-                written.add(i);
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          for (var i = 0; !stop.get(); i++) {
+            client.kv().put("key/" + i, "v" + i);
+            written.add(i);
+          }
+        });
     await().until(() -> written.size() > 50);
     var plan = n2.client().replication().planPromotion("n2");
     assertEquals(
@@ -205,12 +204,11 @@ class PromotionProtocolIT {
     var replication = client.replication();
     await()
         .ignoreExceptionsMatching(failure -> !(failure instanceof UnsafeOperationException))
-        .untilAsserted(
-            () -> {
-              var rejection =
-                  assertThrows(UnsafeOperationException.class, () -> replication.promote("n2"));
-              assertTrue(String.valueOf(rejection.getMessage()).contains("accept-loss"));
-            });
+        .untilAsserted(() -> {
+          var rejection =
+              assertThrows(UnsafeOperationException.class, () -> replication.promote("n2"));
+          assertTrue(String.valueOf(rejection.getMessage()).contains("accept-loss"));
+        });
     replication.promote("n2", DataLoss.ACCEPT);
     n2.awaitReady();
     await().until(() -> Files.exists(hookOutput) && Files.readString(hookOutput).equals("n2 2\n"));
@@ -327,12 +325,10 @@ class PromotionProtocolIT {
     n2.client().kv().put("after", "1");
     var written = n2.status().raft().commitIndex();
     await()
-        .until(
-            () ->
-                n2.client().admin().status().nodes().stream()
-                    .anyMatch(
-                        node ->
-                            node.name().equals("late") && node.raft().appliedIndex() >= written));
+        .until(() ->
+            n2.client().admin().status().nodes().stream()
+                .anyMatch(
+                    node -> node.name().equals("late") && node.raft().appliedIndex() >= written));
   }
 
   /**

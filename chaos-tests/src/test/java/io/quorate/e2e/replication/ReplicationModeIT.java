@@ -80,13 +80,12 @@ class ReplicationModeIT {
     cluster.start("n1");
     awaitInSync(cluster, "n1");
     await()
-        .untilAsserted(
-            () -> {
-              var status = client.admin().status();
-              assertEquals("n1 sync", status.leader().orElse("") + " " + mode(status));
-              assertContains(
-                  status.health().warnings(), "n1, n2: replication.mode", "replication mode async");
-            });
+        .untilAsserted(() -> {
+          var status = client.admin().status();
+          assertEquals("n1 sync", status.leader().orElse("") + " " + mode(status));
+          assertContains(
+              status.health().warnings(), "n1, n2: replication.mode", "replication mode async");
+        });
 
     cluster.stop("n2");
     assertResponse(409, "accept-loss", post(n1, "/replication/mode", "{\"mode\":\"async\"}"));
@@ -106,14 +105,13 @@ class ReplicationModeIT {
     cluster.set("session.ttl", "17s");
     cluster.start("n1");
     await()
-        .untilAsserted(
-            () ->
-                assertContains(
-                    client.admin().status().health().warnings(),
-                    "quorate replication mode sync --sync-quorum 2",
-                    "quorate replication auto-failover on",
-                    "quorate leader step-down --to n1",
-                    "session.ttl"));
+        .untilAsserted(() ->
+            assertContains(
+                client.admin().status().health().warnings(),
+                "quorate replication mode sync --sync-quorum 2",
+                "quorate replication auto-failover on",
+                "quorate leader step-down --to n1",
+                "session.ttl"));
   }
 
   @Test
@@ -192,12 +190,11 @@ class ReplicationModeIT {
     cluster.start("n1");
     assertEquals(3, n2.client().kv().put("after", "1").write().acknowledgedBy().size());
     await()
-        .untilAsserted(
-            () ->
-                assertContains(
-                    n2.client().admin().status().health().warnings(),
-                    "n1, n2, n3: replication.mode is async in the configuration, but sync is in"
-                        + " effect"));
+        .untilAsserted(() ->
+            assertContains(
+                n2.client().admin().status().health().warnings(),
+                "n1, n2, n3: replication.mode is async in the configuration, but sync is in"
+                    + " effect"));
 
     n2.client().replication().setAutoFailover(false);
     await().until(() -> mode(n2.client().admin().status()), "sync"::equals);

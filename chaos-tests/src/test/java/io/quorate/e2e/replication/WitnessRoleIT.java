@@ -50,13 +50,12 @@ class WitnessRoleIT {
     var admin = witness.client().admin();
     // Retry, because the witness needs a moment to detect that both data nodes are down.
     await()
-        .untilAsserted(
-            () -> {
-              var rejection = assertThrows(UnsafeOperationException.class, admin::planRecovery);
-              assertTrue(
-                  rejection.toString().contains("only the witness w is reachable"),
-                  rejection::toString);
-            });
+        .untilAsserted(() -> {
+          var rejection = assertThrows(UnsafeOperationException.class, admin::planRecovery);
+          assertTrue(
+              rejection.toString().contains("only the witness w is reachable"),
+              rejection::toString);
+        });
     var rejection =
         assertThrows(UnsafeOperationException.class, () -> admin.recover(DataLoss.ACCEPT));
     assertTrue(rejection.toString().contains("start n1, n2"), rejection::toString);
@@ -79,9 +78,8 @@ class WitnessRoleIT {
     assertEquals(1, lost.operations());
     assertTrue(Files.readString(Path.of(lost.file())).contains("\"key\":\"alone\""));
     await()
-        .until(
-            () ->
-                client.admin().status().nodes().stream()
-                    .anyMatch(node -> node.role() == NodeStatus.Role.WITNESS));
+        .until(() ->
+            client.admin().status().nodes().stream()
+                .anyMatch(node -> node.role() == NodeStatus.Role.WITNESS));
   }
 }

@@ -321,16 +321,15 @@ class AccessControlIT {
     }
     // The denials of other tests may have used up the audit log's rate limit.
     await()
-        .until(
-            () -> {
-              admin().call(NodeGrpc.getHelloMethod(), "");
-              return !audited(
-                      leaderNode(),
-                      "event=denied",
-                      "user=admin",
-                      "action=quorate.internal.v1.Node/Hello")
-                  .isEmpty();
-            });
+        .until(() -> {
+          admin().call(NodeGrpc.getHelloMethod(), "");
+          return !audited(
+                  leaderNode(),
+                  "event=denied",
+                  "user=admin",
+                  "action=quorate.internal.v1.Node/Hello")
+              .isEmpty();
+        });
   }
 
   @Test
@@ -411,13 +410,12 @@ class AccessControlIT {
     // The denials of other tests may have used up the audit log's rate limit.
     String message = "message=%s %s does not belong to the caller";
     await()
-        .until(
-            () -> {
-              other.call(method, resolve);
-              read(other, "lease_get { lease_id: " + lease + " }");
-              return !audited(leaderNode(), message.formatted("session", session)).isEmpty()
-                  && !audited(followerNode(), message.formatted("lease", lease)).isEmpty();
-            });
+        .until(() -> {
+          other.call(method, resolve);
+          read(other, "lease_get { lease_id: " + lease + " }");
+          return !audited(leaderNode(), message.formatted("session", session)).isEmpty()
+              && !audited(followerNode(), message.formatted("lease", lease)).isEmpty();
+        });
   }
 
   @Test
@@ -611,11 +609,10 @@ class AccessControlIT {
             .timeout(Duration.ofMillis(500))
             .build()) {
       await()
-          .untilAsserted(
-              () -> {
-                var failure = assertThrows(QuorateException.class, () -> client.kv().get("k"));
-                assertTrue(failure.toString().contains("is the HTTP port"), failure::toString);
-              });
+          .untilAsserted(() -> {
+            var failure = assertThrows(QuorateException.class, () -> client.kv().get("k"));
+            assertTrue(failure.toString().contains("is the HTTP port"), failure::toString);
+          });
     }
   }
 
@@ -661,12 +658,11 @@ class AccessControlIT {
         "outcome=NOT_APPLIED");
     awaitAudit(entry, "action=create_collection", "user=erin", "result=OK");
     await()
-        .until(
-            () ->
-                admin()
-                    .call(ClusterGrpc.getElectionsMethod(), "")
-                    .text()
-                    .contains("requested by erin at 127."));
+        .until(() ->
+            admin()
+                .call(ClusterGrpc.getElectionsMethod(), "")
+                .text()
+                .contains("requested by erin at 127."));
     for (ClusterNode member : cluster.nodes()) {
       String log = audit(member).toString();
       for (String secret : List.of("qt_", "hash", "mallory")) {
@@ -682,11 +678,10 @@ class AccessControlIT {
 
   private static List<JsonNode> audited(ClusterNode member, String... fields) throws IOException {
     return audit(member).stream()
-        .filter(
-            record ->
-                Stream.of(fields)
-                    .map(field -> field.split("=", 2))
-                    .allMatch(field -> record.path(field[0]).asText().equals(field[1])))
+        .filter(record ->
+            Stream.of(fields)
+                .map(field -> field.split("=", 2))
+                .allMatch(field -> record.path(field[0]).asText().equals(field[1])))
         .toList();
   }
 

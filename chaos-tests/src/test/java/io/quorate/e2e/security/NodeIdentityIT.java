@@ -211,11 +211,10 @@ class NodeIdentityIT {
     cluster.node(2).set("tls.node_names", "n1,app");
     cluster.nodes().forEach(ClusterNode::start);
     await()
-        .untilAsserted(
-            () ->
-                assertContains(
-                    "has neither OU=quorate-node nor a name",
-                    cluster.node(1).server().notReadyReason().orElse("")));
+        .untilAsserted(() ->
+            assertContains(
+                "has neither OU=quorate-node nor a name",
+                cluster.node(1).server().notReadyReason().orElse("")));
   }
 
   @Test
@@ -255,10 +254,9 @@ class NodeIdentityIT {
         .inProcess()
         .nodes(nodes)
         .tls()
-        .beforeStart(
-            cluster -> {
-              for (var node : cluster.nodes()) certify(cluster, node, "CN=" + node + ",O=example");
-            });
+        .beforeStart(cluster -> {
+          for (var node : cluster.nodes()) certify(cluster, node, "CN=" + node + ",O=example");
+        });
   }
 
   private static void certify(Cluster cluster, ClusterNode node, String subject) throws Exception {

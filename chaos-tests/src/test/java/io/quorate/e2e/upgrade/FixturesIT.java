@@ -463,15 +463,14 @@ class FixturesIT {
     assertEquals(
         List.of("write k OK 1", "write k OK 2", "read k OK 2", "delete k OK null"),
         History.read(fixtures.file("history.jsonl")).operations().stream()
-            .map(
-                it ->
-                    it.f()
-                        + " "
-                        + it.key()
-                        + " "
-                        + it.outcome()
-                        + " "
-                        + (it.mutates() ? it.written() : it.result()))
+            .map(it ->
+                it.f()
+                    + " "
+                    + it.key()
+                    + " "
+                    + it.outcome()
+                    + " "
+                    + (it.mutates() ? it.written() : it.result()))
             .toList());
   }
 }

@@ -67,10 +67,8 @@ class NextRelease extends URLClassLoader {
   @SuppressWarnings("unchecked") // The other copy of Launcher implements the same interface.
   AutoCloseable start(Path dataDir, Map<String, String> settings) throws Exception {
     Object launcher = loadClass(Launcher.class.getName()).getConstructor().newInstance();
-    return call(
-        () ->
-            ((BiFunction<Path, Map<String, String>, AutoCloseable>) launcher)
-                .apply(dataDir, settings));
+    return call(() ->
+        ((BiFunction<Path, Map<String, String>, AutoCloseable>) launcher).apply(dataDir, settings));
   }
 
   int backUp(String endpoint, Path repository) throws Exception {

@@ -46,10 +46,8 @@ public final class Schema {
         .forEach(item -> check(document, schema.get("items"), item, path + "[]"));
     schema
         .path("required")
-        .forEach(
-            name ->
-                assertTrue(
-                    value.has(name.asText()), path + " is missing the required field " + name));
+        .forEach(name ->
+            assertTrue(value.has(name.asText()), path + " is missing the required field " + name));
     if (schema.has("properties")) {
       for (var field : value.properties()) {
         JsonNode described = schema.get("properties").get(field.getKey());

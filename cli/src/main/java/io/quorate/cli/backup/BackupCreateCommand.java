@@ -109,12 +109,10 @@ final class BackupCreateCommand extends ClientCommand {
       return status.nodes().stream()
           .filter(node -> node.name().equals(from))
           .findFirst()
-          .orElseThrow(
-              () ->
-                  CommandFailure.failed(
-                      "node '%s' not found; the nodes are %s"
-                          .formatted(
-                              from, status.nodes().stream().map(NodeStatus::name).toList())));
+          .orElseThrow(() ->
+              CommandFailure.failed(
+                  "node '%s' not found; the nodes are %s"
+                      .formatted(from, status.nodes().stream().map(NodeStatus::name).toList())));
     }
     var last = earlier.reversed().stream().findFirst().map(BackupStore.Listed::backup);
     var previousNode = last.map(BackupManifest::node).orElse("");
@@ -130,10 +128,9 @@ final class BackupCreateCommand extends ClientCommand {
                 .thenComparing(node -> !node.name().equals(previousNode))
                 .thenComparingLong(node -> -node.raft().appliedIndex())
                 .thenComparing(NodeStatus::name))
-        .orElseThrow(
-            () ->
-                CommandFailure.of(
-                    ExitCode.UNHEALTHY, "UNAVAILABLE", "no running node is available to back up"));
+        .orElseThrow(() ->
+            CommandFailure.of(
+                ExitCode.UNHEALTHY, "UNAVAILABLE", "no running node is available to back up"));
   }
 
   private static boolean isRunning(NodeStatus node) {

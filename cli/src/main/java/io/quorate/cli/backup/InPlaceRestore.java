@@ -164,12 +164,11 @@ record InPlaceRestore(
       return;
     }
     progress.clear();
-    copies.forEach(
-        (node, copy) -> {
-          if (copy.state() != ResyncStatus.State.DONE) {
-            output.note("%s has not copied the backup: %s".formatted(node, copy.message()));
-          }
-        });
+    copies.forEach((node, copy) -> {
+      if (copy.state() != ResyncStatus.State.DONE) {
+        output.note("%s has not copied the backup: %s".formatted(node, copy.message()));
+      }
+    });
   }
 
   /** Returns the archived range that a restore has just abandoned, which can undo it. */
@@ -195,11 +194,10 @@ record InPlaceRestore(
       boolean restored,
       Optional<RestorableRange> discarded) {
     var undoAt = discarded.map(range -> RestorableRange.formatTime(range.toMs()));
-    undoAt.ifPresent(
-        time ->
-            output.note(
-                "To undo this restore, run:%n  %s --in-place --at %s"
-                    .formatted(repository.restoreCommand(), time)));
+    undoAt.ifPresent(time ->
+        output.note(
+            "To undo this restore, run:%n  %s --in-place --at %s"
+                .formatted(repository.restoreCommand(), time)));
     if (output.json()) {
       output.document(
           BackupJson.of(plan, job)

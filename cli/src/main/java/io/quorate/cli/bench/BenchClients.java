@@ -80,9 +80,8 @@ final class BenchClients implements AutoCloseable {
   List<QuorateLoadTarget> targets(Workload workload) {
     return all.stream()
         .map(client -> client.kv().async())
-        .map(
-            kv ->
-                new QuorateLoadTarget(workload.writes().applyTo(kv), workload.reads().applyTo(kv)))
+        .map(kv ->
+            new QuorateLoadTarget(workload.writes().applyTo(kv), workload.reads().applyTo(kv)))
         .toList();
   }
 

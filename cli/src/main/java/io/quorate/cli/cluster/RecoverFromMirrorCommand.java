@@ -150,11 +150,10 @@ public final class RecoverFromMirrorCommand extends Subcommand {
     return status.nodes().stream()
         .filter(node -> node.name().equals(mirror))
         .findFirst()
-        .orElseThrow(
-            () ->
-                usage(
-                    "no mirror is named %s; see `%s status`, or specify its address"
-                        .formatted(mirror, CliCommandName.NAME)))
+        .orElseThrow(() ->
+            usage(
+                "no mirror is named %s; see `%s status`, or specify its address"
+                    .formatted(mirror, CliCommandName.NAME)))
         .address();
   }
 
@@ -195,11 +194,10 @@ public final class RecoverFromMirrorCommand extends Subcommand {
   }
 
   private static String describe(Optional<Instant> time) {
-    return time.map(
-            instant ->
-                "%s (%d s ago)"
-                    .formatted(
-                        instant, Math.max(0, Duration.between(instant, Instant.now()).toSeconds())))
+    return time.map(instant ->
+            "%s (%d s ago)"
+                .formatted(
+                    instant, Math.max(0, Duration.between(instant, Instant.now()).toSeconds())))
         .orElse("unknown");
   }
 
@@ -212,9 +210,8 @@ public final class RecoverFromMirrorCommand extends Subcommand {
         .line(
             result
                 .clusterId()
-                .map(
-                    id ->
-                        "%s at %s is now a new cluster (%s).".formatted(result.name(), address, id))
+                .map(id ->
+                    "%s at %s is now a new cluster (%s).".formatted(result.name(), address, id))
                 .orElse("Nothing was changed."));
     result.warnings().forEach(warning -> output().line("- " + warning));
   }

@@ -56,10 +56,9 @@ final class SecuritySummary {
         .flatMap(
             node -> node.getValue().certificates().stream().map(it -> new Use(node.getKey(), it)))
         .min(Comparator.comparing(use -> use.certificate.expires()))
-        .map(
-            use ->
-                "; next expiry: %s (%s certificate of %s)"
-                    .formatted(use.certificate.expires(), use.certificate.purpose(), use.node))
+        .map(use ->
+            "; next expiry: %s (%s certificate of %s)"
+                .formatted(use.certificate.expires(), use.certificate.purpose(), use.node))
         .orElse("");
   }
 }

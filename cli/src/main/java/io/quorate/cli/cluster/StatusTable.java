@@ -61,11 +61,10 @@ public final class StatusTable {
   private static String mode(ClusterStatus status) {
     return status
         .writeQuorum()
-        .map(
-            quorum ->
-                "primary-replica "
-                    + quorum.mode()
-                    + (quorum.autoFailover() ? ", automatic failover" : ""))
+        .map(quorum ->
+            "primary-replica "
+                + quorum.mode()
+                + (quorum.autoFailover() ? ", automatic failover" : ""))
         .orElse(status.mode().toString());
   }
 
@@ -206,14 +205,13 @@ public final class StatusTable {
   private static String backup(ClusterStatus.Backup backup) {
     return backup
         .age()
-        .map(
-            age ->
-                "latest backup: %s in %s, %dh%02dm old"
-                    .formatted(
-                        backup.latestId().orElse(""),
-                        backup.repository(),
-                        age.toHours(),
-                        age.toMinutesPart()))
+        .map(age ->
+            "latest backup: %s in %s, %dh%02dm old"
+                .formatted(
+                    backup.latestId().orElse(""),
+                    backup.repository(),
+                    age.toHours(),
+                    age.toMinutesPart()))
         .orElse("latest backup: none found yet in " + backup.repository());
   }
 
@@ -271,14 +269,13 @@ public final class StatusTable {
     String point =
         archive
             .recoveryPoint()
-            .map(
-                it ->
-                    String.format(
-                        Locale.ROOT,
-                        "recovery point %s (%.1f s ago, index %d)",
-                        it.time().truncatedTo(ChronoUnit.SECONDS),
-                        it.age().toMillis() / 1e3,
-                        it.index()))
+            .map(it ->
+                String.format(
+                    Locale.ROOT,
+                    "recovery point %s (%.1f s ago, index %d)",
+                    it.time().truncatedTo(ChronoUnit.SECONDS),
+                    it.age().toMillis() / 1e3,
+                    it.index()))
             .orElse("no recovery point is known yet");
     return "archive: %s in %s\n".formatted(point, archive.repository())
         + archive.lastGap().map(gap -> "latest gap in the archive: " + gap + "\n").orElse("");

@@ -210,15 +210,14 @@ public final class CollectionCommand extends CommandGroup {
         output().response(Map.of("collections", all.stream().map(ApiRecords::collection).toList()));
       } else {
         var table = new Table("COLLECTION", "DOCUMENTS", "DIMENSION", "METRIC", "INDEXES", "TEXT");
-        all.forEach(
-            info ->
-                table.row(
-                    info.name(),
-                    info.documents(),
-                    info.options().dimension() == 0 ? "-" : info.options().dimension(),
-                    info.options().dimension() == 0 ? "-" : metric(info),
-                    indexes(info),
-                    String.join(", ", info.options().textFields())));
+        all.forEach(info ->
+            table.row(
+                info.name(),
+                info.documents(),
+                info.options().dimension() == 0 ? "-" : info.options().dimension(),
+                info.options().dimension() == 0 ? "-" : metric(info),
+                indexes(info),
+                String.join(", ", info.options().textFields())));
         output().text(table.toString());
       }
       return ExitCode.OK;
@@ -312,21 +311,19 @@ public final class CollectionCommand extends CommandGroup {
                             collection.analyzer())));
     options
         .embedder()
-        .ifPresent(
-            embedder ->
-                output.line(
-                    "embedder: %s, model \"%s\", field %s"
-                        .formatted(embedder.url(), embedder.model(), embedder.field())));
+        .ifPresent(embedder ->
+            output.line(
+                "embedder: %s, model \"%s\", field %s"
+                    .formatted(embedder.url(), embedder.model(), embedder.field())));
     collection
         .recall()
-        .ifPresent(
-            recall ->
-                output.line(
-                    String.format(
-                        Locale.ROOT,
-                        "recall: %.3f in %s on the responding node",
-                        recall.value(),
-                        PluralFormatter.of(recall.samples(), "sample"))));
+        .ifPresent(recall ->
+            output.line(
+                String.format(
+                    Locale.ROOT,
+                    "recall: %.3f in %s on the responding node",
+                    recall.value(),
+                    PluralFormatter.of(recall.samples(), "sample"))));
     for (var index : collection.indexing()) {
       if (index.documents() < collection.documents()) {
         output.line(

@@ -567,12 +567,11 @@ public final class DocCommand extends CommandGroup {
         var table = new Table("ID", "SCORE", text.isEmpty() ? "METADATA" : "TEXT");
         found
             .hits()
-            .forEach(
-                hit ->
-                    table.row(
-                        id(hit),
-                        "%.4f".formatted(hit.score()),
-                        text.isEmpty() ? metadata(hit) : excerpt(hit)));
+            .forEach(hit ->
+                table.row(
+                    id(hit),
+                    "%.4f".formatted(hit.score()),
+                    text.isEmpty() ? metadata(hit) : excerpt(hit)));
         output().text(table.toString());
       }
       found.explanation().ifPresent(this::print);

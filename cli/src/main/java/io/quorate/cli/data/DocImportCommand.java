@@ -160,11 +160,10 @@ final class DocImportCommand extends ClientCommand {
     var header =
         input
             .header()
-            .orElseThrow(
-                () ->
-                    CommandFailure.notFound(
-                        "collection %1$s does not exist; create it with `quorate collection create %1$s`, adding --dimension for vector search and --text-field for full-text search"
-                            .formatted(collection)));
+            .orElseThrow(() ->
+                CommandFailure.notFound(
+                    "collection %1$s does not exist; create it with `quorate collection create %1$s`, adding --dimension for vector search and --text-field for full-text search"
+                        .formatted(collection)));
     var created = target.createIfAbsent(header.toOptions());
     output().note("created collection " + collection);
     return created;

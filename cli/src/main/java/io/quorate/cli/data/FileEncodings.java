@@ -45,10 +45,9 @@ final class FileEncodings {
     var start = in.readNBytes(SIGNATURE_BYTES);
     in.unread(start);
     var signature = HexFormat.of().formatHex(start);
-    UNSUPPORTED.forEach(
-        (pattern, advice) -> {
-          if (signature.matches(pattern)) throw CommandFailure.usage(name + " is " + advice);
-        });
+    UNSUPPORTED.forEach((pattern, advice) -> {
+      if (signature.matches(pattern)) throw CommandFailure.usage(name + " is " + advice);
+    });
     if (!signature.startsWith("1f8b")) return in;
     var compressed = new CountingInputStream(in);
     try {

@@ -107,11 +107,10 @@ final class ParquetColumns {
 
   private static Map<String, @Nullable Object> readFields(Map<String, Node> fields, int index) {
     var object = new HashMap<String, @Nullable Object>();
-    fields.forEach(
-        (name, field) -> {
-          var value = field.read(index);
-          if (value != null) object.put(name, value);
-        });
+    fields.forEach((name, field) -> {
+      var value = field.read(index);
+      if (value != null) object.put(name, value);
+    });
     return object;
   }
 

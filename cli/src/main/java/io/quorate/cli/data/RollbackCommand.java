@@ -85,9 +85,8 @@ public final class RollbackCommand extends CommandGroup {
         output().response(json(records));
       } else {
         var table = new Table("KEY", "LOST", "NOW", "REPLAY");
-        records.forEach(
-            record ->
-                table.row(name(record), lostValue(record), currentValue(record), replay(record)));
+        records.forEach(record ->
+            table.row(name(record), lostValue(record), currentValue(record), replay(record)));
         output().text(table.toString());
       }
       return ExitCode.OK;

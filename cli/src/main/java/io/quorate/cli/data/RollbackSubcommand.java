@@ -47,11 +47,10 @@ abstract class RollbackSubcommand extends ClientCommand {
     var all = client.replication().rollbacks();
     var selected =
         all.stream()
-            .filter(
-                rollback ->
-                    name.isEmpty()
-                        ? includeReplayed || !rollback.replayed()
-                        : rollback.name().equals(name))
+            .filter(rollback ->
+                name.isEmpty()
+                    ? includeReplayed || !rollback.replayed()
+                    : rollback.name().equals(name))
             .toList();
     if (!name.isEmpty() && selected.isEmpty()) {
       throw new IllegalArgumentException(
@@ -83,10 +82,9 @@ abstract class RollbackSubcommand extends ClientCommand {
       }
     }
     return nodes.entrySet().stream()
-        .map(
-            each ->
-                "Rollback %s may not list every lost write: the log on %s no longer contained the point where the histories diverged."
-                    .formatted(each.getKey(), String.join(", ", each.getValue())))
+        .map(each ->
+            "Rollback %s may not list every lost write: the log on %s no longer contained the point where the histories diverged."
+                .formatted(each.getKey(), String.join(", ", each.getValue())))
         .toList();
   }
 

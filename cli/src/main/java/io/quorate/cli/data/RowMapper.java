@@ -79,14 +79,13 @@ final class RowMapper {
       row.remove("metadata");
       object.forEach((name, value) -> fields.put(String.valueOf(name), value));
     }
-    row.forEach(
-        (name, value) -> {
-          if (value != null && fields.put(name, value) != null) {
-            throw new IllegalArgumentException(
-                "has \"%s\" both as a column and in \"metadata\"; skip one with --exclude-column"
-                    .formatted(name));
-          }
-        });
+    row.forEach((name, value) -> {
+      if (value != null && fields.put(name, value) != null) {
+        throw new IllegalArgumentException(
+            "has \"%s\" both as a column and in \"metadata\"; skip one with --exclude-column"
+                .formatted(name));
+      }
+    });
     return fields;
   }
 }

@@ -38,13 +38,12 @@ public final class TsvEscaper {
   static String escapeControls(String text) {
     return CONTROL
         .matcher(text)
-        .replaceAll(
-            match -> {
-              var escaped = new StringBuilder();
-              for (var b : match.group().getBytes(StandardCharsets.UTF_8))
-                escaped.append("\\\\x").append(HexFormat.of().toHexDigits(b));
-              return escaped.toString();
-            });
+        .replaceAll(match -> {
+          var escaped = new StringBuilder();
+          for (var b : match.group().getBytes(StandardCharsets.UTF_8))
+            escaped.append("\\\\x").append(HexFormat.of().toHexDigits(b));
+          return escaped.toString();
+        });
   }
 
   private static String escapeBytes(Bytes bytes) {

@@ -137,12 +137,11 @@ public final class UsageCommand extends ClientCommand {
                 () -> client.query(address, ClusterGrpc.getMeasureDiskMethod(), request)));
       }
     }
-    replies.forEach(
-        (address, reply) -> {
-          if (reply.state() == Future.State.SUCCESS) disks.add(reply.resultNow());
-          else if (reply.exceptionNow() instanceof QuorateException e) failures.put(address, e);
-          else throw new CompletionException(reply.exceptionNow());
-        });
+    replies.forEach((address, reply) -> {
+      if (reply.state() == Future.State.SUCCESS) disks.add(reply.resultNow());
+      else if (reply.exceptionNow() instanceof QuorateException e) failures.put(address, e);
+      else throw new CompletionException(reply.exceptionNow());
+    });
     if (disks.isEmpty() && !failures.isEmpty()) throw failures.firstEntry().getValue();
     var table =
         new Table(

@@ -126,12 +126,11 @@ final class ValidatingDocumentSource implements DocumentSource {
 
   private static Map<String, @Nullable Object> fieldsWithoutNan(Map<?, ?> object) {
     var fields = new TreeMap<String, @Nullable Object>();
-    object.forEach(
-        (name, value) -> {
-          if (!(value instanceof Double number && number.isNaN())) {
-            fields.put(String.valueOf(name), withoutNan(value));
-          }
-        });
+    object.forEach((name, value) -> {
+      if (!(value instanceof Double number && number.isNaN())) {
+        fields.put(String.valueOf(name), withoutNan(value));
+      }
+    });
     return fields;
   }
 

@@ -96,13 +96,12 @@ final class WatchPrinter {
             kv -> line.add(hasValue(event) ? encoding.line(kv) : encoding.keyLine(kv.key())));
     event
         .document()
-        .ifPresent(
-            document -> {
-              line.add(TsvEscaper.escape(Bytes.utf8(document.id())));
-              if (hasValue(event)) {
-                line.add(TsvEscaper.escapeControls(Json.text(document.metadata())));
-              }
-            });
+        .ifPresent(document -> {
+          line.add(TsvEscaper.escape(Bytes.utf8(document.id())));
+          if (hasValue(event)) {
+            line.add(TsvEscaper.escapeControls(Json.text(document.metadata())));
+          }
+        });
     if (event.previous().isPresent()) {
       if (!hasValue(event)) line.add("");
       line.add(encoding.valueLine(event.previous().get().value()));

@@ -82,11 +82,10 @@ record BundleCollector(Admin admin, Supplier<Message> statusReply, DebugHttpClie
    */
   Contents collect(List<String> endpoints, List<String> httpEndpoints) {
     var elections =
-        async(
-            () ->
-                BundleItem.collect(
-                    "elections.txt",
-                    () -> redactLines(LeaderHistoryCommand.explain(admin.elections(0)))));
+        async(() ->
+            BundleItem.collect(
+                "elections.txt",
+                () -> redactLines(LeaderHistoryCommand.explain(admin.elections(0)))));
     var described = endpoints.stream().map(endpoint -> async(() -> describe(endpoint))).toList();
     var cluster = new ArrayList<BundleItem>();
     var byGrpcAddress = new LinkedHashMap<String, Target>();

@@ -137,12 +137,11 @@ final class DebugBundleCommand extends ClientCommand {
         .add(
             "nodes",
             contents.nodes().stream()
-                .map(
-                    each ->
-                        Json.fields()
-                            .add("name", each.node().name())
-                            .add("http", each.node().address())
-                            .add("collected", each.hasFiles()))
+                .map(each ->
+                    Json.fields()
+                        .add("name", each.node().name())
+                        .add("http", each.node().address())
+                        .add("collected", each.hasFiles()))
                 .toList())
         .add(
             "files",
@@ -188,14 +187,13 @@ final class DebugBundleCommand extends ClientCommand {
       }
     }
     var lines = new ArrayList<String>();
-    filesByError.forEach(
-        (error, files) ->
-            lines.add(
-                "%s of %s: %s"
-                    .formatted(
-                        files.size() == items.size() ? "all files" : String.join(", ", files),
-                        source,
-                        error)));
+    filesByError.forEach((error, files) ->
+        lines.add(
+            "%s of %s: %s"
+                .formatted(
+                    files.size() == items.size() ? "all files" : String.join(", ", files),
+                    source,
+                    error)));
     return lines;
   }
 }

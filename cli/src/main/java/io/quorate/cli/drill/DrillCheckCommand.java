@@ -109,13 +109,12 @@ final class DrillCheckCommand extends Subcommand {
             "checks",
             results.stream()
                 .filter(each -> each.operations() > 0)
-                .map(
-                    each ->
-                        Json.fields()
-                            .add("name", each.checker())
-                            .add("operations", each.operations())
-                            .add("violations", each.violations().size())
-                            .add("unknown", each.unknowns().size()))
+                .map(each ->
+                    Json.fields()
+                        .add("name", each.checker())
+                        .add("operations", each.operations())
+                        .add("violations", each.violations().size())
+                        .add("unknown", each.unknowns().size()))
                 .toList());
   }
 

@@ -102,16 +102,13 @@ final class DrillRunCommand extends Subcommand {
     if (list) return printDrills();
     var drill =
         Drill.named(name)
-            .orElseThrow(
-                () -> {
-                  var known = Drill.names(Arrays.stream(Drill.values()));
-                  return usage(
-                      "unknown drill '%s'%s\nAvailable drills: %s"
-                          .formatted(
-                              name,
-                              SpellingSuggestions.hint(name, known),
-                              String.join(", ", known)));
-                });
+            .orElseThrow(() -> {
+              var known = Drill.names(Arrays.stream(Drill.values()));
+              return usage(
+                  "unknown drill '%s'%s\nAvailable drills: %s"
+                      .formatted(
+                          name, SpellingSuggestions.hint(name, known), String.join(", ", known)));
+            });
     var file = reportFile();
     var historyPath = historyFile(drill);
     var result = DrillRun.of(config(drill, historyPath));

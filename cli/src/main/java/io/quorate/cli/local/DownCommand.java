@@ -39,9 +39,8 @@ public final class DownCommand extends Subcommand {
     if (output().json()) {
       var nodes =
           outcomes.entrySet().stream()
-              .map(
-                  outcome ->
-                      Json.fields().add("node", outcome.getKey()).add("end", outcome.getValue()))
+              .map(outcome ->
+                  Json.fields().add("node", outcome.getKey()).add("end", outcome.getValue()))
               .toList();
       output().document(Json.fields().add("nodes", nodes).add("wiped", wipe));
     } else {

@@ -289,14 +289,13 @@ public final class UpCommand extends Subcommand {
       var backups = selector.scope(BackupStore.open(repository, keyFile, progress));
       var plan = selector.select(backups, output());
       var job = new RestoreJob(backups, plan);
-      job.checkContents(
-          contents -> {
-            if (contents.accessControl() && cluster.file().tlsMode().equals("disabled")) {
-              throw usage(
-                  "backup %s is of a cluster with access control, which refuses clients without TLS; add --tls"
-                      .formatted(plan.backup().id()));
-            }
-          });
+      job.checkContents(contents -> {
+        if (contents.accessControl() && cluster.file().tlsMode().equals("disabled")) {
+          throw usage(
+              "backup %s is of a cluster with access control, which refuses clients without TLS; add --tls"
+                  .formatted(plan.backup().id()));
+        }
+      });
       job.into(NodeConfigFile.ofVoters(cluster.file(), terminal().environment()));
       progress.clear();
       output()

@@ -96,12 +96,11 @@ public abstract class PromotionSubcommand extends ClientCommand {
     var key = TsvEscaper.escape(target.key());
     return target
         .end()
-        .map(
-            end ->
-                "keys from %s up to %s"
-                    .formatted(
-                        key.isEmpty() ? "the first" : key,
-                        end.isEmpty() ? "the last" : TsvEscaper.escape(end)))
+        .map(end ->
+            "keys from %s up to %s"
+                .formatted(
+                    key.isEmpty() ? "the first" : key,
+                    end.isEmpty() ? "the last" : TsvEscaper.escape(end)))
         .orElse(key);
   }
 }

@@ -258,33 +258,32 @@ final class CertsCreateCommand extends Subcommand {
     var table = new Table("NAME", "KIND", "HOSTS", "EXPIRES", "FILES");
     var created = new ArrayList<Json.Fields>();
     var usage = new LinkedHashMap<String, String>();
-    pairs.forEach(
-        (name, pair) -> {
-          var summary = new CertificateSummary(pair.certificate());
-          var hosts = Certificates.hosts(pair.certificate());
-          var kind =
-              name.equals(CA)
-                  ? "ca"
-                  : hosts.isEmpty()
-                      ? "client"
-                      : Certificates.isMirror(pair.certificate()) ? "mirror" : "node";
-          var certificate = directory.certificate(name);
-          var key = directory.key(name);
-          table.row(
-              name,
-              kind,
-              hosts.isEmpty() ? "-" : String.join(",", hosts),
-              summary.expires(),
-              certificate.getFileName() + " " + key.getFileName());
-          created.add(
-              Json.fields()
-                  .add("name", name)
-                  .add("kind", kind)
-                  .add("cert_path", certificate.toString())
-                  .add("key_path", key.toString())
-                  .addAll(summary.json()));
-          if (!name.equals(CA)) usage.putIfAbsent(kind, howToUse(directory, name, hosts.isEmpty()));
-        });
+    pairs.forEach((name, pair) -> {
+      var summary = new CertificateSummary(pair.certificate());
+      var hosts = Certificates.hosts(pair.certificate());
+      var kind =
+          name.equals(CA)
+              ? "ca"
+              : hosts.isEmpty()
+                  ? "client"
+                  : Certificates.isMirror(pair.certificate()) ? "mirror" : "node";
+      var certificate = directory.certificate(name);
+      var key = directory.key(name);
+      table.row(
+          name,
+          kind,
+          hosts.isEmpty() ? "-" : String.join(",", hosts),
+          summary.expires(),
+          certificate.getFileName() + " " + key.getFileName());
+      created.add(
+          Json.fields()
+              .add("name", name)
+              .add("kind", kind)
+              .add("cert_path", certificate.toString())
+              .add("key_path", key.toString())
+              .addAll(summary.json()));
+      if (!name.equals(CA)) usage.putIfAbsent(kind, howToUse(directory, name, hosts.isEmpty()));
+    });
     if (output().json()) {
       output()
           .document(

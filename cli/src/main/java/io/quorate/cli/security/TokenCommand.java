@@ -111,12 +111,11 @@ final class TokenCommand extends CommandGroup {
       var lifetime =
           NumberArguments.parseDuration(ttl)
               .filter(Duration::isPositive)
-              .orElseThrow(
-                  () ->
-                      usage(
-                          "--ttl must be a duration such as 12h or 30d, or never; found '"
-                              + ttl
-                              + "'"));
+              .orElseThrow(() ->
+                  usage(
+                      "--ttl must be a duration such as 12h or 30d, or never; found '"
+                          + ttl
+                          + "'"));
       return auth.createToken(user, lifetime, description);
     }
 

@@ -119,16 +119,15 @@ class BenchCommandsTest {
   @Test
   void reportsPartialResultsAndExitCode4WhenTheClusterFails() {
     var puts = new AtomicInteger();
-    cluster.failWith(
-        request ->
-            request.getWrite().getOperation().hasPut() && puts.incrementAndGet() > 5
-                ? Optional.of(
-                    Error.newBuilder()
-                        .setCode(ErrorCode.UNAVAILABLE)
-                        .setOutcome(Outcome.NOT_APPLIED)
-                        .setMessage("no leader")
-                        .build())
-                : Optional.empty());
+    cluster.failWith(request ->
+        request.getWrite().getOperation().hasPut() && puts.incrementAndGet() > 5
+            ? Optional.of(
+                Error.newBuilder()
+                    .setCode(ErrorCode.UNAVAILABLE)
+                    .setOutcome(Outcome.NOT_APPLIED)
+                    .setMessage("no leader")
+                    .build())
+            : Optional.empty());
     var ran = bench("put", 20, "--timeout", "2s", "-o", "json");
     assertEquals(ExitCode.UNKNOWN, ran.code(), ran::toString);
     var json = JsonDocument.of(ran.out());

@@ -40,11 +40,10 @@ class CollectionRecallCommandTest {
         .collection("points")
         .upsertAll(
             IntStream.range(0, 3000)
-                .mapToObj(
-                    i -> {
-                      var document = Document.of("%04d".formatted(i));
-                      return i % 10 == 0 ? document.withVector(1, i) : document;
-                    })
+                .mapToObj(i -> {
+                  var document = Document.of("%04d".formatted(i));
+                  return i % 10 == 0 ? document.withVector(1, i) : document;
+                })
                 .toList());
   }
 

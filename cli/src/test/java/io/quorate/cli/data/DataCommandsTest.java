@@ -355,17 +355,16 @@ class DataCommandsTest {
             .putInt(2)
             .put(new byte[] {1, 2, 3, (byte) 200});
     Map.of("fvecs", fvecs.array(), "idx", idx.array())
-        .forEach(
-            (format, complete) -> {
-              runOk("collection", "create", format, "--dimension", "2");
-              var words = new String[] {"doc", "import", format, "-", "--format", format};
-              var truncated = cluster.run(Arrays.copyOf(complete, complete.length - 1), words);
-              assertEquals(ExitCode.USAGE, truncated.code(), truncated::toString);
-              assertTrue(truncated.err().contains("ends within a vector"), truncated::toString);
-              assertEquals(ExitCode.OK, cluster.run(complete, words).code());
-              var second = runOk("doc", "get", format, "1");
-              assertTrue(second.out().contains("\"vector\":[3.0,200.0]"), second::toString);
-            });
+        .forEach((format, complete) -> {
+          runOk("collection", "create", format, "--dimension", "2");
+          var words = new String[] {"doc", "import", format, "-", "--format", format};
+          var truncated = cluster.run(Arrays.copyOf(complete, complete.length - 1), words);
+          assertEquals(ExitCode.USAGE, truncated.code(), truncated::toString);
+          assertTrue(truncated.err().contains("ends within a vector"), truncated::toString);
+          assertEquals(ExitCode.OK, cluster.run(complete, words).code());
+          var second = runOk("doc", "get", format, "1");
+          assertTrue(second.out().contains("\"vector\":[3.0,200.0]"), second::toString);
+        });
   }
 
   /**
@@ -440,12 +439,11 @@ class DataCommandsTest {
     var resolved = json(runOk("resolve", id, "-o", "json"));
     assertEquals(false, resolved.get("applied"));
     assertEquals("NOT_APPLIED", resolved.get("outcome"));
-    cluster.failWith(
-        request -> {
-          var failure = failPuts(request);
-          if (failure.isPresent()) cluster.apply(request.getWrite());
-          return failure;
-        });
+    cluster.failWith(request -> {
+      var failure = failPuts(request);
+      if (failure.isPresent()) cluster.apply(request.getWrite());
+      return failure;
+    });
     result = cluster.run("kv", "put", "k", "v", "--timeout", "500ms", "-o", "json");
     id = JsonDocument.of(result.err()).get("operation_id").toString();
     resolved = json(runOk("resolve", id, "-o", "json"));
@@ -465,14 +463,13 @@ class DataCommandsTest {
 
   @Test
   void exitsWith5IfASafetyCheckFails() {
-    cluster.failWith(
-        request ->
-            Optional.of(
-                Error.newBuilder()
-                    .setCode(ErrorCode.REFUSED)
-                    .setOutcome(Outcome.NOT_APPLIED)
-                    .setMessage("too few members are in touch")
-                    .build()));
+    cluster.failWith(request ->
+        Optional.of(
+            Error.newBuilder()
+                .setCode(ErrorCode.REFUSED)
+                .setOutcome(Outcome.NOT_APPLIED)
+                .setMessage("too few members are in touch")
+                .build()));
     var result = cluster.run("kv", "get", "k");
     assertEquals(ExitCode.REFUSED, result.code(), result::toString);
     assertTrue(result.err().contains("too few members"), result::toString);
@@ -518,12 +515,11 @@ class DataCommandsTest {
   void operatorSelectsWhetherAllSearchTermsMustMatch() {
     runOk("collection", "create", "c");
     var matchAll = new CopyOnWriteArrayList<Boolean>();
-    cluster.failWith(
-        request -> {
-          if (!request.getRead().hasSearchDocuments()) return Optional.empty();
-          matchAll.add(request.getRead().getSearchDocuments().getAllTerms());
-          return Optional.of(Error.newBuilder().setCode(ErrorCode.NOT_FOUND).build());
-        });
+    cluster.failWith(request -> {
+      if (!request.getRead().hasSearchDocuments()) return Optional.empty();
+      matchAll.add(request.getRead().getSearchDocuments().getAllTerms());
+      return Optional.of(Error.newBuilder().setCode(ErrorCode.NOT_FOUND).build());
+    });
     for (var option : List.of("--all-terms", "--exact")) {
       var _ = cluster.run("doc", "search", "c", "--text", "a b", option);
     }

@@ -118,16 +118,14 @@ class DocImportCommandTest {
   void aPartlyWrittenFirstBatchIsNotReportedAsNotApplied() {
     usePlainCollection();
     var accepted = new AtomicBoolean();
-    cluster.failWith(
-        request -> {
-          var documents = request.getWrite().getOperation().getPutDocuments().getDocumentsCount();
-          if (documents == 0 || (documents == 1 && !accepted.getAndSet(true))) {
-            return Optional.empty();
-          }
-          var code = documents == 1 ? ErrorCode.DISK_FULL : ErrorCode.TOO_LARGE;
-          return Optional.of(
-              Error.newBuilder().setCode(code).setOutcome(Outcome.NOT_APPLIED).build());
-        });
+    cluster.failWith(request -> {
+      var documents = request.getWrite().getOperation().getPutDocuments().getDocumentsCount();
+      if (documents == 0 || (documents == 1 && !accepted.getAndSet(true))) {
+        return Optional.empty();
+      }
+      var code = documents == 1 ? ErrorCode.DISK_FULL : ErrorCode.TOO_LARGE;
+      return Optional.of(Error.newBuilder().setCode(code).setOutcome(Outcome.NOT_APPLIED).build());
+    });
     try {
       importLines(ExitCode.UNKNOWN, "{'metadata':{'n':1}}\n{'metadata':{'n':2}}");
     } finally {
@@ -652,10 +650,9 @@ class DocImportCommandTest {
             "04224d18", "lz4 -d",
             "504b0304", "unzip",
             "fffe6900", "iconv -f UTF-16")
-        .forEach(
-            (start, tool) ->
-                assertContains(
-                    tool, doc(ExitCode.USAGE, HexFormat.of().parseHex(start), "import", "-")));
+        .forEach((start, tool) ->
+            assertContains(
+                tool, doc(ExitCode.USAGE, HexFormat.of().parseHex(start), "import", "-")));
   }
 
   @Test

@@ -213,11 +213,10 @@ class ImportExportTest {
   void acceptsTentativeResponsesOnlyWithConcernPrimary() throws Exception {
     var file = write("a.tsv", LineFormat.TSV, 3).toString();
     var accepting = new AtomicInteger();
-    cluster.failWith(
-        request -> {
-          if (request.getWrite().getAcceptTentative()) accepting.incrementAndGet();
-          return Optional.empty();
-        });
+    cluster.failWith(request -> {
+      if (request.getWrite().getAcceptTentative()) accepting.incrementAndGet();
+      return Optional.empty();
+    });
     runOk("kv", "import", file);
     runOk("kv", "import", file, "--concern", "default");
     assertEquals(0, accepting.get());
@@ -229,16 +228,15 @@ class ImportExportTest {
   void theLastLineOfAKeyWinsEvenIfAnEarlierOneIsRetried() throws Exception {
     var file = Files.writeString(directory.resolve("twice.tsv"), "a\told\nb\t1\na\tnew\n");
     var attempts = new AtomicInteger();
-    cluster.failWith(
-        request ->
-            request.getWrite().getOperation().getPut().getValue().toStringUtf8().equals("old")
-                    && attempts.incrementAndGet() <= 3
-                ? Optional.of(
-                    Error.newBuilder()
-                        .setCode(ErrorCode.OVERLOADED)
-                        .setOutcome(Outcome.NOT_APPLIED)
-                        .build())
-                : Optional.empty());
+    cluster.failWith(request ->
+        request.getWrite().getOperation().getPut().getValue().toStringUtf8().equals("old")
+                && attempts.incrementAndGet() <= 3
+            ? Optional.of(
+                Error.newBuilder()
+                    .setCode(ErrorCode.OVERLOADED)
+                    .setOutcome(Outcome.NOT_APPLIED)
+                    .build())
+            : Optional.empty());
     runOk("kv", "import", file.toString());
     assertEquals("new", runOk("kv", "get", "a").out().strip());
   }
@@ -250,16 +248,15 @@ class ImportExportTest {
     var lines = new ArrayList<>(Files.readAllLines(file));
     lines.set(400, lines.get(400) + "v".repeat(20_000));
     Files.write(file, lines);
-    cluster.failWith(
-        request ->
-            request.getWrite().getOperation().getPut().getKey().toStringUtf8().equals("key\t00400")
-                ? Optional.of(
-                    Error.newBuilder()
-                        .setCode(ErrorCode.TOO_LARGE)
-                        .setOutcome(Outcome.NOT_APPLIED)
-                        .setMessage("the value is too large")
-                        .build())
-                : Optional.empty());
+    cluster.failWith(request ->
+        request.getWrite().getOperation().getPut().getKey().toStringUtf8().equals("key\t00400")
+            ? Optional.of(
+                Error.newBuilder()
+                    .setCode(ErrorCode.TOO_LARGE)
+                    .setOutcome(Outcome.NOT_APPLIED)
+                    .setMessage("the value is too large")
+                    .build())
+            : Optional.empty());
     var result = cluster.run("kv", "import", file.toString());
     assertEquals(ExitCode.USAGE, result.code(), result::toString);
     assertTrue(result.err().contains("many.tsv:401: the value is too large"), result::toString);
@@ -291,11 +288,10 @@ class ImportExportTest {
     var file = Files.write(directory.resolve("a.tsv"), List.of("a\t1", "b\t2", "c\t3"));
     runOk("kv", "import", file.toString());
     var failures = new AtomicInteger(5);
-    cluster.failWith(
-        request ->
-            request.hasRead() && failures.getAndDecrement() > 0
-                ? Optional.of(starting())
-                : Optional.empty());
+    cluster.failWith(request ->
+        request.hasRead() && failures.getAndDecrement() > 0
+            ? Optional.of(starting())
+            : Optional.empty());
     runOk("kv", "verify", file.toString());
     assertTrue(failures.get() < 0, "no read failed, so none was retried");
     cluster.failWith(request -> request.hasRead() ? Optional.of(starting()) : Optional.empty());
@@ -328,11 +324,10 @@ class ImportExportTest {
   void interruptedImportExitsWith3OnlyIfNothingWasWritten() {
     var lines = "a\t1\nb\t2\n".getBytes(StandardCharsets.UTF_8);
     for (var rejected : new String[] {"[ab]", "a", "b"}) {
-      cluster.failWith(
-          request ->
-              request.getWrite().getOperation().getPut().getKey().toStringUtf8().matches(rejected)
-                  ? Optional.of(starting())
-                  : Optional.empty());
+      cluster.failWith(request ->
+          request.getWrite().getOperation().getPut().getKey().toStringUtf8().matches(rejected)
+              ? Optional.of(starting())
+              : Optional.empty());
       var result = cluster.run(lines, "kv", "import", "-", "--timeout", "500ms");
       var expected = rejected.equals("[ab]") ? ExitCode.UNHEALTHY : ExitCode.UNKNOWN;
       assertEquals(expected, result.code(), result::toString);

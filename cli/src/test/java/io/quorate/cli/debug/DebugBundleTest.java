@@ -117,9 +117,8 @@ class DebugBundleTest {
             "PRIVATE KEY",
             Files.readString(adminToken).strip(),
             Files.readString(readerToken).strip());
-    files.forEach(
-        (file, text) ->
-            secrets.forEach(secret -> assertFalse(text.contains(secret), file + " has " + secret)));
+    files.forEach((file, text) ->
+        secrets.forEach(secret -> assertFalse(text.contains(secret), file + " has " + secret)));
     return files;
   }
 

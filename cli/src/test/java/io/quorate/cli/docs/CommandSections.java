@@ -25,13 +25,12 @@ public final class CommandSections {
   /** Returns a list of the top-level commands, with links to their sections. */
   public static String index(CommandSpec root) {
     return subcommands(root)
-        .map(
-            command ->
-                "- [`%s`](#quorate-%s): %s\n"
-                    .formatted(
-                        command.name(),
-                        command.name(),
-                        ReferencePage.escape(expand(command.usageMessage().description()[0]))))
+        .map(command ->
+            "- [`%s`](#quorate-%s): %s\n"
+                .formatted(
+                    command.name(),
+                    command.name(),
+                    ReferencePage.escape(expand(command.usageMessage().description()[0]))))
         .collect(joining());
   }
 

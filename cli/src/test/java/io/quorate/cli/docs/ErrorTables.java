@@ -150,16 +150,15 @@ public final class ErrorTables {
    */
   public static String withCurrentLoggers(String page, List<Logged> errors) {
     return ROW.matcher(page)
-        .replaceAll(
-            row -> {
-              var logger =
-                  errors.stream()
-                      .filter(error -> !error.logger().isEmpty())
-                      .filter(error -> row.group(2).startsWith("| `" + error.message()))
-                      .map(error -> "`" + error.logger() + "`")
-                      .findFirst()
-                      .orElse(row.group(1));
-              return Matcher.quoteReplacement("| " + logger + " " + row.group(2));
-            });
+        .replaceAll(row -> {
+          var logger =
+              errors.stream()
+                  .filter(error -> !error.logger().isEmpty())
+                  .filter(error -> row.group(2).startsWith("| `" + error.message()))
+                  .map(error -> "`" + error.logger() + "`")
+                  .findFirst()
+                  .orElse(row.group(1));
+          return Matcher.quoteReplacement("| " + logger + " " + row.group(2));
+        });
   }
 }

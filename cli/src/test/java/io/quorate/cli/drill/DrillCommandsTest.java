@@ -111,9 +111,8 @@ class DrillCommandsTest {
     assertEquals(longest / 1e6, ((Number) json.get("client_gap_ms.max")).doubleValue(), 10);
     var first =
         History.read(Path.of(json.text("history"))).operations().stream()
-            .filter(
-                operation ->
-                    operation.ok() && operation.mutates() && operation.returnedAt() >= injectedAt)
+            .filter(operation ->
+                operation.ok() && operation.mutates() && operation.returnedAt() >= injectedAt)
             .filter(operation -> !"n1".equals(operation.details().node()))
             .mapToLong(Operation::returnedAt)
             .min()

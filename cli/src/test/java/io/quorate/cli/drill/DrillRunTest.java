@@ -110,12 +110,11 @@ class DrillRunTest {
   @Test
   void aSuccessfulDrillRevertsTheFaultOnce() throws Exception {
     var tentative = new AtomicBoolean();
-    cluster.failWith(
-        request -> {
-          var key = request.getWrite().getOperation().getPut().getKey().toStringUtf8();
-          if (key.endsWith("probe") && request.getWrite().getAcceptTentative()) tentative.set(true);
-          return Optional.empty();
-        });
+    cluster.failWith(request -> {
+      var key = request.getWrite().getOperation().getPut().getKey().toStringUtf8();
+      if (key.endsWith("probe") && request.getWrite().getAcceptTentative()) tentative.set(true);
+      return Optional.empty();
+    });
     var report = run(failingAt("nowhere"));
     assertTrue(report.passed(), report.reasons()::toString);
     assertFalse(tentative.get(), "the probe must not accept tentative acknowledgments");

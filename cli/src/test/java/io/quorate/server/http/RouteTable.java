@@ -63,9 +63,8 @@ public final class RouteTable {
   private static String fields(Route<?, ?> route, Route.Location location) {
     return route.components(location).stream()
         .filter(field -> !ApiJson.name(field).endsWith("_base64"))
-        .map(
-            field ->
-                "`" + ApiJson.name(field) + "`" + (ApiJson.isOptional(field) ? "" : " (required)"))
+        .map(field ->
+            "`" + ApiJson.name(field) + "`" + (ApiJson.isOptional(field) ? "" : " (required)"))
         .collect(joining(", "));
   }
 }

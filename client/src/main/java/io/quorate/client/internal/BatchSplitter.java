@@ -119,14 +119,13 @@ final class BatchSplitter<T, R> {
     var unused =
         sendRemaining(request)
             .thenApply(combine)
-            .whenComplete(
-                (result, failure) -> {
-                  if (failure == null) {
-                    future.complete(result);
-                  } else {
-                    future.completeExceptionally(ClientContext.unwrap(failure));
-                  }
-                });
+            .whenComplete((result, failure) -> {
+              if (failure == null) {
+                future.complete(result);
+              } else {
+                future.completeExceptionally(ClientContext.unwrap(failure));
+              }
+            });
     return future;
   }
 
@@ -155,17 +154,16 @@ final class BatchSplitter<T, R> {
       Function<List<T>, CompletableFuture<R>> request) {
     var batch = next();
     return start(request, batch)
-        .handle(
-            (result, failure) -> {
-              if (failure == null) {
-                succeeded(batch, result);
-              } else if (ClientContext.unwrap(failure) instanceof QuorateException cause) {
-                shrinkOrThrow(batch, cause);
-              } else {
-                throw new CompletionException(ClientContext.unwrap(failure));
-              }
-              return done < items.size();
-            })
+        .handle((result, failure) -> {
+          if (failure == null) {
+            succeeded(batch, result);
+          } else if (ClientContext.unwrap(failure) instanceof QuorateException cause) {
+            shrinkOrThrow(batch, cause);
+          } else {
+            throw new CompletionException(ClientContext.unwrap(failure));
+          }
+          return done < items.size();
+        })
         .thenCompose(
             more -> more ? sendRemaining(request) : CompletableFuture.completedFuture(results));
   }

@@ -150,13 +150,12 @@ final class CallDispatcher implements Connection.Events {
   void cancel(CallScope scope) {
     scope.cancel();
     var unused =
-        loop.tryExecute(
-            () -> {
-              var call = scope.current();
-              if (call != null && outstanding.contains(call)) {
-                fail(call, CallFailure.cancelled(call));
-              }
-            });
+        loop.tryExecute(() -> {
+          var call = scope.current();
+          if (call != null && outstanding.contains(call)) {
+            fail(call, CallFailure.cancelled(call));
+          }
+        });
   }
 
   private void drain() {

@@ -105,18 +105,17 @@ final class ClientContext {
             scope,
             body,
             (result, failure) ->
-                loop.runCallback(
-                    () -> {
-                      if (failure == null) {
-                        future.complete(result);
-                      } else if (unwrap(failure) instanceof QuorateException e
-                          && e.code() == ErrorCode.CANCELLED) {
-                        // This thread may have overtaken the one that is canceling the future.
-                        future.cancel(false);
-                      } else {
-                        future.completeExceptionally(unwrap(failure));
-                      }
-                    }));
+                loop.runCallback(() -> {
+                  if (failure == null) {
+                    future.complete(result);
+                  } else if (unwrap(failure) instanceof QuorateException e
+                      && e.code() == ErrorCode.CANCELLED) {
+                    // This thread may have overtaken the one that is canceling the future.
+                    future.cancel(false);
+                  } else {
+                    future.completeExceptionally(unwrap(failure));
+                  }
+                }));
     return future;
   }
 
@@ -133,11 +132,10 @@ final class ClientContext {
       BiConsumer<T, @Nullable Throwable> onComplete) {
     try {
       return body.apply(scope)
-          .whenComplete(
-              (result, failure) -> {
-                limiter(bytes).release(bytes);
-                onComplete.accept(result, failure);
-              });
+          .whenComplete((result, failure) -> {
+            limiter(bytes).release(bytes);
+            onComplete.accept(result, failure);
+          });
     } catch (Throwable e) {
       limiter(bytes).release(bytes);
       throw e;
@@ -171,11 +169,10 @@ final class ClientContext {
   <T> T blockUninterruptibly(Duration timeout, Function<CallScope, CompletableFuture<T>> body) {
     var scope = newScope(timeout);
     var result =
-        Uninterruptibly.call(
-            () -> {
-              urgentCalls.acquire(URGENT, scope);
-              return begin(URGENT, scope, body, (value, failure) -> {});
-            });
+        Uninterruptibly.call(() -> {
+          urgentCalls.acquire(URGENT, scope);
+          return begin(URGENT, scope, body, (value, failure) -> {});
+        });
     return Uninterruptibly.call(() -> get(result, scope));
   }
 

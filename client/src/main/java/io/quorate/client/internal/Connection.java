@@ -351,15 +351,14 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
    */
   @Override
   public void onHeaders(Metadata headers) {
-    loop.run(
-        () -> {
-          var rejection = identity.rejection(headers);
-          node.rejection = rejection;
-          epoch = identity.epoch();
-          if (rejection != null) {
-            close(ErrorMapper.text(rejection));
-          }
-        });
+    loop.run(() -> {
+      var rejection = identity.rejection(headers);
+      node.rejection = rejection;
+      epoch = identity.epoch();
+      if (rejection != null) {
+        close(ErrorMapper.text(rejection));
+      }
+    });
   }
 
   @Override
@@ -415,24 +414,23 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
 
   @Override
   public void onClose(Status status, Metadata trailers) {
-    loop.run(
-        () -> {
-          if (closed) {
-            return;
-          }
-          var error = security.withHint(StatusDetails.error(trailers));
-          if (error == null && !established) {
-            error = security.handshakeError(status);
-          }
-          // The failure of a slow attempt must not erase what a newer attempt has found out.
-          if (error != null || node.connection == this) {
-            node.onClosed(error, openedNanos);
-          }
-          close(
-              error == null
-                  ? ErrorMapper.text(node.address(), status, trailers)
-                  : ErrorMapper.text(error));
-        });
+    loop.run(() -> {
+      if (closed) {
+        return;
+      }
+      var error = security.withHint(StatusDetails.error(trailers));
+      if (error == null && !established) {
+        error = security.handshakeError(status);
+      }
+      // The failure of a slow attempt must not erase what a newer attempt has found out.
+      if (error != null || node.connection == this) {
+        node.onClosed(error, openedNanos);
+      }
+      close(
+          error == null
+              ? ErrorMapper.text(node.address(), status, trailers)
+              : ErrorMapper.text(error));
+    });
   }
 
   /** Closes the connection and passes the pending attempts to {@link Events#onDown}. */

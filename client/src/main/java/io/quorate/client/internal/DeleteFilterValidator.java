@@ -67,12 +67,11 @@ final class DeleteFilterValidator {
    */
   private static boolean hasEmptyAll(Fields filter) {
     return filter.getFieldsList().stream()
-        .anyMatch(
-            clause ->
-                (clause.getName().equals("$all") && isEmptyList(clause.getValue()))
-                    || hasEmptyAll(clause.getValue().getObject())
-                    || clause.getValue().getList().getValuesList().stream()
-                        .anyMatch(part -> hasEmptyAll(part.getObject())));
+        .anyMatch(clause ->
+            (clause.getName().equals("$all") && isEmptyList(clause.getValue()))
+                || hasEmptyAll(clause.getValue().getObject())
+                || clause.getValue().getList().getValuesList().stream()
+                    .anyMatch(part -> hasEmptyAll(part.getObject())));
   }
 
   private static boolean isEmptyList(Value value) {

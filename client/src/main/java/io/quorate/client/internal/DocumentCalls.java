@@ -80,15 +80,14 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
       CallScope scope) {
     var list = ListCollections.newBuilder().setPage(from);
     return kv.read(callOptions, ReadRequest.newBuilder().setListCollections(list), scope)
-        .thenCompose(
-            reply -> {
-              var page = reply.getCollections();
-              page.getCollectionsList()
-                  .forEach(collection -> found.add(DocumentCodec.collection(collection)));
-              return page.getNextPage().isEmpty()
-                  ? CompletableFuture.completedFuture(List.copyOf(found))
-                  : list(kv, callOptions, page.getNextPage(), found, scope);
-            });
+        .thenCompose(reply -> {
+          var page = reply.getCollections();
+          page.getCollectionsList()
+              .forEach(collection -> found.add(DocumentCodec.collection(collection)));
+          return page.getNextPage().isEmpty()
+              ? CompletableFuture.completedFuture(List.copyOf(found))
+              : list(kv, callOptions, page.getNextPage(), found, scope);
+        });
   }
 
   CompletableFuture<CollectionInfo> create(
@@ -101,16 +100,15 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
   CompletableFuture<CollectionInfo> createIfAbsent(
       CallOptions callOptions, CollectionOptions options, CallScope scope) {
     return describe(callOptions.with(Consistency.LINEARIZABLE), scope)
-        .thenCompose(
-            existing -> {
-              if (existing.isEmpty()) {
-                return retryConflict(
-                    create(callOptions, options, scope),
-                    () -> createIfAbsent(callOptions, options, scope));
-              }
-              requireOptions(name, existing.get().options(), options);
-              return CompletableFuture.completedFuture(existing.get());
-            });
+        .thenCompose(existing -> {
+          if (existing.isEmpty()) {
+            return retryConflict(
+                create(callOptions, options, scope),
+                () -> createIfAbsent(callOptions, options, scope));
+          }
+          requireOptions(name, existing.get().options(), options);
+          return CompletableFuture.completedFuture(existing.get());
+        });
   }
 
   /** Checks that an existing collection can stand in for one with the requested options. */
@@ -160,11 +158,10 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
    */
   private static <T> CompletableFuture<T> retryConflict(
       CompletableFuture<T> write, Supplier<CompletableFuture<T>> retry) {
-    return write.exceptionallyCompose(
-        failure ->
-            ClientContext.unwrap(failure) instanceof PreconditionFailedException
-                ? retry.get()
-                : CompletableFuture.failedFuture(failure));
+    return write.exceptionallyCompose(failure ->
+        ClientContext.unwrap(failure) instanceof PreconditionFailedException
+            ? retry.get()
+            : CompletableFuture.failedFuture(failure));
   }
 
   CompletableFuture<CollectionInfo> alter(
@@ -181,20 +178,17 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
   private CompletableFuture<CollectionInfo> change(
       CallOptions callOptions, Operation.Builder operation, CallScope scope) {
     return kv.write(callOptions, operation.build(), scope)
-        .thenApply(
-            written ->
-                DocumentCodec.collection(
-                    written.reply().getResult().getCollection().getCollection()));
+        .thenApply(written ->
+            DocumentCodec.collection(written.reply().getResult().getCollection().getCollection()));
   }
 
   CompletableFuture<Optional<CollectionInfo>> describe(CallOptions callOptions, CallScope scope) {
     var list = ListCollections.newBuilder().setName(name);
     return kv.read(callOptions, ReadRequest.newBuilder().setListCollections(list), scope)
-        .thenApply(
-            reply ->
-                reply.getCollections().getCollectionsList().stream()
-                    .findFirst()
-                    .map(DocumentCodec::collection));
+        .thenApply(reply ->
+            reply.getCollections().getCollectionsList().stream()
+                .findFirst()
+                .map(DocumentCodec::collection));
   }
 
   CompletableFuture<WriteDocumentsResult> put(
@@ -207,11 +201,9 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
       put.setPrecondition(precondition);
     }
     return kv.write(callOptions, Operation.newBuilder().setPutDocuments(put).build(), scope)
-        .thenApply(
-            written ->
-                new Results.WriteDocumentsResult(
-                    written.reply().getResult().getPutDocuments().getVersionsList(),
-                    written.info()));
+        .thenApply(written ->
+            new Results.WriteDocumentsResult(
+                written.reply().getResult().getPutDocuments().getVersionsList(), written.info()));
   }
 
   /** Returns the precondition for replacing a document: it must still have the given version. */
@@ -232,11 +224,10 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
   CompletableFuture<WriteDocumentsResult> update(
       CallOptions callOptions, UpdateDocuments update, CallScope scope) {
     return kv.write(callOptions, Operation.newBuilder().setUpdateDocuments(update).build(), scope)
-        .thenApply(
-            written ->
-                new Results.WriteDocumentsResult(
-                    written.reply().getResult().getUpdateDocuments().getVersionsList(),
-                    written.info()));
+        .thenApply(written ->
+            new Results.WriteDocumentsResult(
+                written.reply().getResult().getUpdateDocuments().getVersionsList(),
+                written.info()));
   }
 
   CompletableFuture<DocumentPage> get(CallOptions callOptions, List<String> ids, CallScope scope) {
@@ -256,10 +247,9 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
   CompletableFuture<ExplainedCount> explainCount(
       CallOptions callOptions, Filter filter, CallScope scope) {
     return kv.read(callOptions, countRequest(filter, true), scope)
-        .thenApply(
-            reply ->
-                new Results.ExplainedCount(
-                    reply.getCount(), DocumentCodec.explanation(reply.getExplanation())));
+        .thenApply(reply ->
+            new Results.ExplainedCount(
+                reply.getCount(), DocumentCodec.explanation(reply.getExplanation())));
   }
 
   private ReadRequest.Builder countRequest(Filter filter, boolean explain) {
@@ -311,18 +301,17 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
             .setPartial(true);
     return kv.write(callOptions, Operation.newBuilder().setDeleteDocuments(delete).build(), scope)
         .exceptionallyCompose(failure -> chunkFailure(before, failure, isLast))
-        .thenCompose(
-            written -> {
-              var chunk = written.reply().getResult().getDeleteDocuments();
-              var total =
-                  new Results.DeleteDocumentsResult(
-                      before.deleted() + chunk.getDeleted(), Optional.of(written.info()));
-              var rest = ids.subList(ids.size() - chunk.getRemaining(), ids.size());
-              scope.restartTimeout();
-              return rest.isEmpty()
-                  ? CompletableFuture.completedFuture(total)
-                  : delete(callOptions, rest, filter, total, isLast, scope);
-            });
+        .thenCompose(written -> {
+          var chunk = written.reply().getResult().getDeleteDocuments();
+          var total =
+              new Results.DeleteDocumentsResult(
+                  before.deleted() + chunk.getDeleted(), Optional.of(written.info()));
+          var rest = ids.subList(ids.size() - chunk.getRemaining(), ids.size());
+          scope.restartTimeout();
+          return rest.isEmpty()
+              ? CompletableFuture.completedFuture(total)
+              : delete(callOptions, rest, filter, total, isLast, scope);
+        });
   }
 
   /**
@@ -350,20 +339,19 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
       CallScope scope) {
     return kv.read(callOptions, ReadRequest.newBuilder().setQueryDocuments(query), scope)
         .exceptionallyCompose(failure -> chunkFailure(before, failure, false))
-        .thenCompose(
-            reply -> {
-              var found = reply.getDocuments();
-              if (found.getDocumentsCount() == 0) {
-                return CompletableFuture.completedFuture(before);
-              }
-              var isLast = found.getNextPage().isEmpty();
-              var ids = found.getDocumentsList().stream().map(Document::getId).toList();
-              var all = delete(callOptions, ids, query.getFilter(), before, isLast, scope);
-              return isLast
-                  ? all
-                  : all.thenCompose(
-                      done -> delete(callOptions, query.setPage(found.getNextPage()), done, scope));
-            });
+        .thenCompose(reply -> {
+          var found = reply.getDocuments();
+          if (found.getDocumentsCount() == 0) {
+            return CompletableFuture.completedFuture(before);
+          }
+          var isLast = found.getNextPage().isEmpty();
+          var ids = found.getDocumentsList().stream().map(Document::getId).toList();
+          var all = delete(callOptions, ids, query.getFilter(), before, isLast, scope);
+          return isLast
+              ? all
+              : all.thenCompose(
+                  done -> delete(callOptions, query.setPage(found.getNextPage()), done, scope));
+        });
   }
 
   /**
@@ -420,8 +408,7 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
       CallOptions callOptions, SearchDocuments.Builder search, CallScope scope) {
     search.setCollection(name);
     return kv.read(callOptions, ReadRequest.newBuilder().setSearchDocuments(search), scope)
-        .thenApply(
-            reply ->
-                DocumentCodec.result(reply.getSearch(), ProtoDecoder.header(reply.getHeader())));
+        .thenApply(reply ->
+            DocumentCodec.result(reply.getSearch(), ProtoDecoder.header(reply.getHeader())));
   }
 }

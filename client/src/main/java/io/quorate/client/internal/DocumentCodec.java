@@ -60,12 +60,11 @@ public final class DocumentCodec {
         collection.getCreateRevision(),
         collection.getDocuments(),
         collection.getIndexingList().stream()
-            .<CollectionInfo.IndexProgress>map(
-                index ->
-                    new Results.IndexProgress(
-                        index.getKind(),
-                        index.getDocuments(),
-                        Duration.ofMillis(index.getRemainingMs())))
+            .<CollectionInfo.IndexProgress>map(index ->
+                new Results.IndexProgress(
+                    index.getKind(),
+                    index.getDocuments(),
+                    Duration.ofMillis(index.getRemainingMs())))
             .toList(),
         collection.getBuildingIndexesList(),
         collection.hasRecall()
@@ -140,12 +139,11 @@ public final class DocumentCodec {
 
   private static Fields fields(Map<?, ?> fields, int level) {
     var message = Fields.newBuilder();
-    fields.forEach(
-        (name, value) ->
-            message.addFields(
-                Field.newBuilder()
-                    .setName(requireValidUnicode("a field name", String.valueOf(name)))
-                    .setValue(value(String.valueOf(name), value, level + 1))));
+    fields.forEach((name, value) ->
+        message.addFields(
+            Field.newBuilder()
+                .setName(requireValidUnicode("a field name", String.valueOf(name)))
+                .setValue(value(String.valueOf(name), value, level + 1))));
     return message.build();
   }
 
@@ -220,13 +218,12 @@ public final class DocumentCodec {
   static SearchResult result(io.quorate.proto.v1.SearchResult result, ResponseHeader header) {
     return new Results.SearchResult(
         result.getHitsList().stream()
-            .<SearchResult.Hit>map(
-                hit ->
-                    new Results.Hit(
-                        document(hit.getDocument()),
-                        hit.getScore(),
-                        hit.getDistance(),
-                        hit.getHighlightsList().stream().map(DocumentCodec::excerpt).toList()))
+            .<SearchResult.Hit>map(hit ->
+                new Results.Hit(
+                    document(hit.getDocument()),
+                    hit.getScore(),
+                    hit.getDistance(),
+                    hit.getHighlightsList().stream().map(DocumentCodec::excerpt).toList()))
             .toList(),
         result.getExact(),
         result.hasExplanation()

@@ -604,9 +604,8 @@ final class EndpointManager {
   List<String> downReasons() {
     return nodes.values().stream()
         .filter(node -> !node.isUp())
-        .map(
-            node ->
-                node + ": " + (node.downReason.isEmpty() ? "not connected yet" : node.downReason))
+        .map(node ->
+            node + ": " + (node.downReason.isEmpty() ? "not connected yet" : node.downReason))
         .toList();
   }
 

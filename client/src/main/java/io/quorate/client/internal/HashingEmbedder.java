@@ -39,20 +39,19 @@ public final class HashingEmbedder implements Embedder {
       words.put("", 1);
     }
     var sum = new double[dimension];
-    words.forEach(
-        (word, count) -> {
-          // Give short words less weight: in most languages they are common and carry little
-          // meaning.
-          var weight = (1 + StrictMath.log(count)) * Math.min(1, (1 + word.length()) / 7.0);
-          add(sum, word, weight);
-          var padded = "<" + word + ">";
-          for (var i = 0; i + 3 <= padded.length(); i++) {
-            add(
-                sum,
-                padded.substring(i, i + 3),
-                weight * TRIGRAM_WEIGHT / Math.sqrt(padded.length() - 2.0));
-          }
-        });
+    words.forEach((word, count) -> {
+      // Give short words less weight: in most languages they are common and carry little
+      // meaning.
+      var weight = (1 + StrictMath.log(count)) * Math.min(1, (1 + word.length()) / 7.0);
+      add(sum, word, weight);
+      var padded = "<" + word + ">";
+      for (var i = 0; i + 3 <= padded.length(); i++) {
+        add(
+            sum,
+            padded.substring(i, i + 3),
+            weight * TRIGRAM_WEIGHT / Math.sqrt(padded.length() - 2.0));
+      }
+    });
     var squares = 0.0;
     for (var component : sum) {
       squares += component * component;

@@ -59,34 +59,32 @@ class KvCalls {
       CallOptions callOptions, Bytes key, Bytes value, PutOptions options, CallScope scope) {
     var put = ProtoEncoder.put(key, value, options);
     return write(callOptions, Operation.newBuilder().setPut(put).build(), scope)
-        .thenApply(
-            written -> {
-              var result = written.reply().getResult().getPut();
-              return new Results.PutResult(
-                  result.getVersion(),
-                  result.getCreateRevision(),
-                  result.hasPrevious()
-                      ? Optional.of(ProtoDecoder.keyValue(result.getPrevious()))
-                      : Optional.empty(),
-                  written.info(),
-                  written.reply().getTentative());
-            });
+        .thenApply(written -> {
+          var result = written.reply().getResult().getPut();
+          return new Results.PutResult(
+              result.getVersion(),
+              result.getCreateRevision(),
+              result.hasPrevious()
+                  ? Optional.of(ProtoDecoder.keyValue(result.getPrevious()))
+                  : Optional.empty(),
+              written.info(),
+              written.reply().getTentative());
+        });
   }
 
   CompletableFuture<DeleteResult> delete(
       CallOptions callOptions, Bytes key, DeleteOptions options, CallScope scope) {
     var delete = ProtoEncoder.delete(key, options);
     return write(callOptions, Operation.newBuilder().setDelete(delete).build(), scope)
-        .thenApply(
-            written -> {
-              var result = written.reply().getResult().getDelete();
-              return new Results.DeleteResult(
-                  result.getDeleted(),
-                  result.hasPrevious()
-                      ? Optional.of(ProtoDecoder.keyValue(result.getPrevious()))
-                      : Optional.empty(),
-                  written.info());
-            });
+        .thenApply(written -> {
+          var result = written.reply().getResult().getDelete();
+          return new Results.DeleteResult(
+              result.getDeleted(),
+              result.hasPrevious()
+                  ? Optional.of(ProtoDecoder.keyValue(result.getPrevious()))
+                  : Optional.empty(),
+              written.info());
+        });
   }
 
   /**
@@ -116,20 +114,18 @@ class KvCalls {
     var operation =
         Operation.newBuilder().setDeleteRange(ProtoEncoder.deleteRange(start, end, 0)).build();
     return write(callOptions, operation, scope)
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedFuture(rangeFailure(before, ClientContext.unwrap(failure))))
-        .thenCompose(
-            written -> {
-              var result = written.reply().getResult().getDeleteRange();
-              var deleted = before + result.getDeleted();
-              scope.restartTimeout();
-              return result.getMore()
-                  ? deleteRange(
-                      callOptions, ProtoDecoder.bytes(result.getResume()), end, scope, deleted)
-                  : CompletableFuture.completedFuture(
-                      new Results.DeleteRangeResult(deleted, written.info()));
-            });
+        .exceptionallyCompose(failure ->
+            CompletableFuture.failedFuture(rangeFailure(before, ClientContext.unwrap(failure))))
+        .thenCompose(written -> {
+          var result = written.reply().getResult().getDeleteRange();
+          var deleted = before + result.getDeleted();
+          scope.restartTimeout();
+          return result.getMore()
+              ? deleteRange(
+                  callOptions, ProtoDecoder.bytes(result.getResume()), end, scope, deleted)
+              : CompletableFuture.completedFuture(
+                  new Results.DeleteRangeResult(deleted, written.info()));
+        });
   }
 
   /**
@@ -193,15 +189,14 @@ class KvCalls {
   CompletableFuture<TransactionResult> transaction(
       CallOptions callOptions, io.quorate.proto.v1.Transaction transaction, CallScope scope) {
     return write(callOptions, Operation.newBuilder().setTransaction(transaction).build(), scope)
-        .thenApply(
-            written -> {
-              context.replyListener.accept(written.reply());
-              var result = written.reply().getResult().getTransaction();
-              return new Results.TransactionResult(
-                  result.getSucceeded(),
-                  result.getResultsList().stream().map(ProtoDecoder::result).toList(),
-                  written.info());
-            });
+        .thenApply(written -> {
+          context.replyListener.accept(written.reply());
+          var result = written.reply().getResult().getTransaction();
+          return new Results.TransactionResult(
+              result.getSucceeded(),
+              result.getResultsList().stream().map(ProtoDecoder::result).toList(),
+              written.info());
+        });
   }
 
   /** The response to an acknowledged write, with its decoded metadata. */
@@ -215,15 +210,14 @@ class KvCalls {
     return context
         .calls
         .submit(request, scope)
-        .thenApply(
-            response -> {
-              var reply = response.reply().getWrite();
-              var id = response.operation();
-              if (id == null) {
-                throw new AssertionError("session write has no sequence number");
-              }
-              return new Written(reply, ProtoDecoder.writeInfo(reply, id));
-            });
+        .thenApply(response -> {
+          var reply = response.reply().getWrite();
+          var id = response.operation();
+          if (id == null) {
+            throw new AssertionError("session write has no sequence number");
+          }
+          return new Written(reply, ProtoDecoder.writeInfo(reply, id));
+        });
   }
 
   /**
@@ -240,14 +234,13 @@ class KvCalls {
     return context
         .calls
         .submit(new Request.Write(operation, null, false, false), scope)
-        .thenApply(
-            response -> {
-              // Switch to the event loop explicitly. If the future was already complete, this
-              // callback is running on the caller's thread.
-              context.loop.run(() -> context.calls.sessions().onResolved(id));
-              context.replyListener.accept(response.reply().getWrite());
-              return toOutcome(id, response.reply().getWrite());
-            });
+        .thenApply(response -> {
+          // Switch to the event loop explicitly. If the future was already complete, this
+          // callback is running on the caller's thread.
+          context.loop.run(() -> context.calls.sessions().onResolved(id));
+          context.replyListener.accept(response.reply().getWrite());
+          return toOutcome(id, response.reply().getWrite());
+        });
   }
 
   private static OperationOutcome toOutcome(OperationId id, WriteReply reply) {
@@ -300,10 +293,9 @@ class KvCalls {
       CallOptions callOptions, Bytes key, long revision, CallScope scope) {
     var get = Get.newBuilder().setKey(ProtoEncoder.bytes(key)).setAtRevision(revision);
     return read(callOptions, ReadRequest.newBuilder().setGet(get), scope)
-        .thenApply(
-            reply ->
-                new Results.GetResult(
-                    ProtoDecoder.found(reply.getGet()), ProtoDecoder.header(reply.getHeader())));
+        .thenApply(reply ->
+            new Results.GetResult(
+                ProtoDecoder.found(reply.getGet()), ProtoDecoder.header(reply.getHeader())));
   }
 
   CompletableFuture<MultiGetResult> multiGet(
@@ -311,11 +303,10 @@ class KvCalls {
     var get = MultiGet.newBuilder();
     keys.forEach(key -> get.addKeys(ProtoEncoder.bytes(key)));
     return read(callOptions, ReadRequest.newBuilder().setMultiGet(get), scope)
-        .thenApply(
-            reply ->
-                new Results.MultiGetResult(
-                    reply.getMultiGet().getResultsList().stream().map(ProtoDecoder::found).toList(),
-                    ProtoDecoder.header(reply.getHeader())));
+        .thenApply(reply ->
+            new Results.MultiGetResult(
+                reply.getMultiGet().getResultsList().stream().map(ProtoDecoder::found).toList(),
+                ProtoDecoder.header(reply.getHeader())));
   }
 
   /** A page of keys or documents that has not been decoded yet. */
@@ -325,10 +316,9 @@ class KvCalls {
   CompletableFuture<ScanPage> scanPage(
       CallOptions callOptions, ScanOptions options, @Nullable PageToken page, CallScope scope) {
     return rawPage(callOptions, ProtoEncoder.scan(options), page, scope)
-        .thenApply(
-            raw ->
-                new Results.ScanPage(
-                    ProtoDecoder.keyValues(raw.found().getKvsList()), raw.next(), raw.header()));
+        .thenApply(raw ->
+            new Results.ScanPage(
+                ProtoDecoder.keyValues(raw.found().getKvsList()), raw.next(), raw.header()));
   }
 
   CompletableFuture<CountResult> count(
@@ -349,18 +339,16 @@ class KvCalls {
             .setLimit((int) Math.min(COUNT_PAGE_KEYS, limit - before))
             .build();
     return rawPage(callOptions, request, page, scope)
-        .thenCompose(
-            raw -> {
-              long total = before + raw.found().getCount();
-              var next = raw.next().map(PageToken::parse);
-              if (next.isPresent() && total < limit) {
-                scope.restartTimeout();
-                return count(callOptions, options, scope, next.get(), total);
-              }
-              next.ifPresent(token -> release(callOptions, request, token));
-              return CompletableFuture.completedFuture(
-                  new Results.CountResult(total, raw.header()));
-            });
+        .thenCompose(raw -> {
+          long total = before + raw.found().getCount();
+          var next = raw.next().map(PageToken::parse);
+          if (next.isPresent() && total < limit) {
+            scope.restartTimeout();
+            return count(callOptions, options, scope, next.get(), total);
+          }
+          next.ifPresent(token -> release(callOptions, request, token));
+          return CompletableFuture.completedFuture(new Results.CountResult(total, raw.header()));
+        });
   }
 
   CompletableFuture<RawPage> rawPage(
@@ -378,22 +366,20 @@ class KvCalls {
     return context
         .calls
         .submit(request, scope)
-        .thenApply(
-            response -> {
-              var reply = response.reply().getRead();
-              var found = reply.getScan();
-              return new RawPage(
-                  found,
-                  PageToken.next(response.connection().node().idOrAddress(), found.getNextPage()),
-                  ProtoDecoder.header(reply.getHeader()));
-            })
-        .whenComplete(
-            (found, failure) -> {
-              resetTokenIfLost(context, sent, read.getOptions(), failure);
-              // Drop the scope's reference to the raw response to save memory. A prefetched scan
-              // page can keep the scope alive for a long time.
-              scope.clearCurrent();
-            });
+        .thenApply(response -> {
+          var reply = response.reply().getRead();
+          var found = reply.getScan();
+          return new RawPage(
+              found,
+              PageToken.next(response.connection().node().idOrAddress(), found.getNextPage()),
+              ProtoDecoder.header(reply.getHeader()));
+        })
+        .whenComplete((found, failure) -> {
+          resetTokenIfLost(context, sent, read.getOptions(), failure);
+          // Drop the scope's reference to the raw response to save memory. A prefetched scan
+          // page can keep the scope alive for a long time.
+          scope.clearCurrent();
+        });
   }
 
   /** Notifies the node that it can release the scan's snapshot. Does not wait for the response. */

@@ -53,26 +53,22 @@ record LeaseCalls(KvCalls kv) {
     var list = ReadRequest.newBuilder().setLeaseList(LeaseList.newBuilder().setPage(from));
     var sent = System.nanoTime();
     return kv.read(callOptions, list, scope)
-        .thenCompose(
-            reply -> {
-              var leases = reply.getLeases();
-              leases
-                  .getLeasesList()
-                  .forEach(lease -> found.add(ProtoDecoder.leaseInfo(lease, sent)));
-              return leases.getNextPage() == 0
-                  ? CompletableFuture.completedFuture(List.copyOf(found))
-                  : list(callOptions, leases.getNextPage(), found, scope);
-            });
+        .thenCompose(reply -> {
+          var leases = reply.getLeases();
+          leases.getLeasesList().forEach(lease -> found.add(ProtoDecoder.leaseInfo(lease, sent)));
+          return leases.getNextPage() == 0
+              ? CompletableFuture.completedFuture(List.copyOf(found))
+              : list(callOptions, leases.getNextPage(), found, scope);
+        });
   }
 
   CompletableFuture<Optional<LeaseInfo>> get(CallOptions callOptions, long id, CallScope scope) {
     var get = ReadRequest.newBuilder().setLeaseGet(LeaseGet.newBuilder().setLeaseId(id));
     var sent = System.nanoTime();
     return kv.read(callOptions, get, scope)
-        .thenApply(
-            reply ->
-                reply.getLease().getFound()
-                    ? Optional.of(ProtoDecoder.leaseInfo(reply.getLease(), sent))
-                    : Optional.empty());
+        .thenApply(reply ->
+            reply.getLease().getFound()
+                ? Optional.of(ProtoDecoder.leaseInfo(reply.getLease(), sent))
+                : Optional.empty());
   }
 }

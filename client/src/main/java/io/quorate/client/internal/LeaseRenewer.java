@@ -76,13 +76,12 @@ final class LeaseRenewer implements LeaseKeepAlive {
   void start() {
     context.renewers.add(this);
     var unused =
-        ended.whenComplete(
-            (ignored, failure) -> {
-              context.renewers.remove(this);
-              cancel(renewal);
-              cancel(expiryCheck);
-              var unusedStop = context.loop.tryExecute(this::cancelRenewals);
-            });
+        ended.whenComplete((ignored, failure) -> {
+          context.renewers.remove(this);
+          cancel(renewal);
+          cancel(expiryCheck);
+          var unusedStop = context.loop.tryExecute(this::cancelRenewals);
+        });
     if (!context.loop.tryExecute(this::begin)) {
       close();
     }
@@ -163,11 +162,10 @@ final class LeaseRenewer implements LeaseKeepAlive {
     var unused =
         leases
             .keepAlive(callOptions, lease.id(), scope)
-            .whenComplete(
-                (renewed, failure) -> {
-                  inProgress.remove(scope);
-                  onRenewal(renewed, failure);
-                });
+            .whenComplete((renewed, failure) -> {
+              inProgress.remove(scope);
+              onRenewal(renewed, failure);
+            });
   }
 
   private void onRenewal(@Nullable Lease renewedLease, @Nullable Throwable failure) {

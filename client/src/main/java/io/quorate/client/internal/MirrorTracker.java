@@ -89,14 +89,13 @@ final class MirrorTracker {
   /** Merges the reports. A mirror's description of itself overrides all others. */
   private List<Topology.Node> merge() {
     var byId = new LinkedHashMap<String, TopologyNode>();
-    reports.forEach(
-        (sender, mirrors) -> {
-          for (var mirror : mirrors) {
-            if (mirror.getId().equals(sender) || !byId.containsKey(mirror.getId())) {
-              byId.put(mirror.getId(), mirror);
-            }
-          }
-        });
+    reports.forEach((sender, mirrors) -> {
+      for (var mirror : mirrors) {
+        if (mirror.getId().equals(sender) || !byId.containsKey(mirror.getId())) {
+          byId.put(mirror.getId(), mirror);
+        }
+      }
+    });
     return byId.values().stream().map(ProtoDecoder::node).toList();
   }
 

@@ -124,14 +124,13 @@ record PromotionRequestSender(UnaryRpcClient unary, Duration timeout) {
   private static UncommittedWrites decode(io.quorate.proto.v1.UncommittedWrites pending) {
     var targets =
         pending.getTargetsList().stream()
-            .<UncommittedWrites.Target>map(
-                target ->
-                    new AdminResults.Target(
-                        ProtoDecoder.nonEmpty(target.getCollection()),
-                        ProtoDecoder.bytes(target.getKey()),
-                        target.hasEnd()
-                            ? Optional.of(ProtoDecoder.bytes(target.getEnd()))
-                            : Optional.empty()))
+            .<UncommittedWrites.Target>map(target ->
+                new AdminResults.Target(
+                    ProtoDecoder.nonEmpty(target.getCollection()),
+                    ProtoDecoder.bytes(target.getKey()),
+                    target.hasEnd()
+                        ? Optional.of(ProtoDecoder.bytes(target.getEnd()))
+                        : Optional.empty()))
             .toList();
     return new AdminResults.UncommittedWrites(
         pending.getOperations(), targets, pending.getTruncated());

@@ -105,18 +105,17 @@ final class RecordedKvCalls extends KvCalls implements AutoCloseable {
             : invoke(OperationKind.WRITE, key, text, expected(message.getPrecondition()));
     var leased = expires(message) ? leaseExpiry(key) : null;
     return super.put(callOptions, key, value, options, scope)
-        .whenComplete(
-            (result, failure) -> {
-              if (result == null) {
-                failed(put, failure, scope.attempts());
-              } else if (result.tentative()) {
-                put.info(written(null, result.write()).withAttempts(scope.attempts()));
-              } else {
-                var version = version(result.createRevision(), result.version());
-                put.ok(written(version, result.write()).withAttempts(scope.attempts()));
-              }
-              recordFailOrInfo(leased, failure);
-            });
+        .whenComplete((result, failure) -> {
+          if (result == null) {
+            failed(put, failure, scope.attempts());
+          } else if (result.tentative()) {
+            put.info(written(null, result.write()).withAttempts(scope.attempts()));
+          } else {
+            var version = version(result.createRevision(), result.version());
+            put.ok(written(version, result.write()).withAttempts(scope.attempts()));
+          }
+          recordFailOrInfo(leased, failure);
+        });
   }
 
   @Override
@@ -125,14 +124,13 @@ final class RecordedKvCalls extends KvCalls implements AutoCloseable {
     var expected = expected(((Delete) options.content).getPrecondition());
     var delete = invoke(OperationKind.DELETE, key, null, expected);
     return super.delete(callOptions, key, options, scope)
-        .whenComplete(
-            (result, failure) -> {
-              if (result == null) {
-                failed(delete, failure, scope.attempts());
-              } else {
-                delete.ok(written(null, result.write()).withAttempts(scope.attempts()));
-              }
-            });
+        .whenComplete((result, failure) -> {
+          if (result == null) {
+            failed(delete, failure, scope.attempts());
+          } else {
+            delete.ok(written(null, result.write()).withAttempts(scope.attempts()));
+          }
+        });
   }
 
   @Override
@@ -140,33 +138,26 @@ final class RecordedKvCalls extends KvCalls implements AutoCloseable {
       CallOptions callOptions, Bytes start, Bytes end, CallScope scope) {
     var delete = range(start, end);
     return super.deleteRange(callOptions, start, end, scope)
-        .whenComplete(
-            (result, failure) -> {
-              if (result == null) {
-                failed(delete, failure, 1);
-              } else {
-                delete.ok(written(null, result.write()));
-              }
-            });
+        .whenComplete((result, failure) -> {
+          if (result == null) {
+            failed(delete, failure, 1);
+          } else {
+            delete.ok(written(null, result.write()));
+          }
+        });
   }
 
   @Override
   CompletableFuture<GetResult> get(CallOptions callOptions, Bytes key, CallScope scope) {
     var read = invoke(OperationKind.READ, key, null);
     return super.get(callOptions, key, scope)
-        .whenComplete(
-            (result, failure) -> {
-              if (result == null) {
-                read.fail(OperationCompletion.NONE.withAttempts(scope.attempts()));
-              } else {
-                read(
-                    read,
-                    result.kv(),
-                    result.header(),
-                    callOptions.consistency(),
-                    scope.attempts());
-              }
-            });
+        .whenComplete((result, failure) -> {
+          if (result == null) {
+            read.fail(OperationCompletion.NONE.withAttempts(scope.attempts()));
+          } else {
+            read(read, result.kv(), result.header(), callOptions.consistency(), scope.attempts());
+          }
+        });
   }
 
   @Override
@@ -174,21 +165,16 @@ final class RecordedKvCalls extends KvCalls implements AutoCloseable {
       CallOptions callOptions, List<Bytes> keys, CallScope scope) {
     var reads = keys.stream().map(key -> invoke(OperationKind.READ, key, null)).toList();
     return super.multiGet(callOptions, keys, scope)
-        .whenComplete(
-            (result, failure) -> {
-              for (var i = 0; i < reads.size(); i++) {
-                if (result == null) {
-                  reads.get(i).fail();
-                } else {
-                  read(
-                      reads.get(i),
-                      result.kvs().get(i),
-                      result.header(),
-                      callOptions.consistency(),
-                      1);
-                }
-              }
-            });
+        .whenComplete((result, failure) -> {
+          for (var i = 0; i < reads.size(); i++) {
+            if (result == null) {
+              reads.get(i).fail();
+            } else {
+              read(
+                  reads.get(i), result.kvs().get(i), result.header(), callOptions.consistency(), 1);
+            }
+          }
+        });
   }
 
   @Override
@@ -197,15 +183,14 @@ final class RecordedKvCalls extends KvCalls implements AutoCloseable {
     var transaction = ProtoEncoder.transaction(request);
     var steps = leaves(transaction).map(this::step).toList();
     return super.transaction(callOptions, request, scope)
-        .whenComplete(
-            (response, failure) -> {
-              var result = response == null ? resultOfUnmetConcern(failure) : response;
-              if (result == null) {
-                steps.forEach(step -> step.failed(failure));
-              } else {
-                complete(transaction, steps, result);
-              }
-            });
+        .whenComplete((response, failure) -> {
+          var result = response == null ? resultOfUnmetConcern(failure) : response;
+          if (result == null) {
+            steps.forEach(step -> step.failed(failure));
+          } else {
+            complete(transaction, steps, result);
+          }
+        });
   }
 
   /** Returns the operations of all branches, with nested transactions replaced by their own. */
@@ -253,12 +238,11 @@ final class RecordedKvCalls extends KvCalls implements AutoCloseable {
         lastCreation.put(operations.get(i).getPut().getKey(), i);
       }
     }
-    results.forEach(
-        (i, result) -> {
-          var operation = operations.get(i);
-          var key = operation.hasPut() ? operation.getPut().getKey() : operation.getGet().getKey();
-          done(steps.get(i), result, outcome.write(), i >= lastCreation.getOrDefault(key, 0));
-        });
+    results.forEach((i, result) -> {
+      var operation = operations.get(i);
+      var key = operation.hasPut() ? operation.getPut().getKey() : operation.getGet().getKey();
+      done(steps.get(i), result, outcome.write(), i >= lastCreation.getOrDefault(key, 0));
+    });
   }
 
   /**

@@ -72,10 +72,9 @@ final class ReplayConflictDetector {
    * @throws io.quorate.client.QuorateException if the node that has the rollback is unavailable
    */
   ReplayConflictDetector(RemoteRollbackFiles files) {
-    files.records(
-        record ->
-            candidatesOf(record.getCollection())
-                .put(record.getKey(), new Candidate(record.getOrigin())));
+    files.records(record ->
+        candidatesOf(record.getCollection())
+            .put(record.getKey(), new Candidate(record.getOrigin())));
     files.changes(this::addLostChange);
     candidates.values().stream()
         .flatMap(byKey -> byKey.values().stream())
@@ -149,10 +148,8 @@ final class ReplayConflictDetector {
   boolean isSettled(RolledBackRecord record) {
     var candidate = candidate(record);
     return Stream.concat(Stream.of(candidate.origin), candidate.sources.stream())
-        .anyMatch(
-            source ->
-                BY_POSITION.compare(lastAnswers.getOrDefault(source.getRequest(), source), source)
-                    > 0);
+        .anyMatch(source ->
+            BY_POSITION.compare(lastAnswers.getOrDefault(source.getRequest(), source), source) > 0);
   }
 
   /** Returns the requests that a replay of the record takes the place of, oldest first. */

@@ -131,14 +131,10 @@ final class RollbackReplay {
         tolerateFailure(() -> other.changes(conflicts::observe));
         hasGap |= isNewer && other.rollback().getFirstChange() == 0;
       } else if (isNewer) {
-        tolerateFailure(
-            () ->
-                other.records(
-                    entry ->
-                        inLongerCopy.merge(
-                            Name.of(entry),
-                            entry.getOrigin().getUncommitted(),
-                            Boolean::logicalAnd)));
+        tolerateFailure(() ->
+            other.records(entry ->
+                inLongerCopy.merge(
+                    Name.of(entry), entry.getOrigin().getUncommitted(), Boolean::logicalAnd)));
       }
     }
   }
@@ -148,11 +144,10 @@ final class RollbackReplay {
         .filter(entry -> entry.rollback().getName().equals(rollback.name()))
         .filter(entry -> entry.rollback().getNode().equals(rollback.node()))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "node %s is unreachable or no longer has rollback %s"
-                        .formatted(rollback.node(), rollback.name())));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "node %s is unreachable or no longer has rollback %s"
+                    .formatted(rollback.node(), rollback.name())));
   }
 
   private void tolerateFailure(Runnable read) {
@@ -174,19 +169,18 @@ final class RollbackReplay {
   List<RolledBackRecord> replay(boolean allowUnverified, Consumer<RolledBackRecord> onWritten) {
     var skipped = new ArrayList<RolledBackRecord>();
     try {
-      forEachRecord(
-          record -> {
-            var result = replay(record, allowUnverified);
-            if (result.status() == ReplayStatus.READY) {
-              onWritten.accept(result);
-            } else if (result.status() != ReplayStatus.NOT_NEEDED) {
-              skipped.add(result);
-            }
-            if (writes.size() == WRITES_PER_REPORT) {
-              files.addReplayWrites(writes);
-              writes.clear();
-            }
-          });
+      forEachRecord(record -> {
+        var result = replay(record, allowUnverified);
+        if (result.status() == ReplayStatus.READY) {
+          onWritten.accept(result);
+        } else if (result.status() != ReplayStatus.NOT_NEEDED) {
+          skipped.add(result);
+        }
+        if (writes.size() == WRITES_PER_REPORT) {
+          files.addReplayWrites(writes);
+          writes.clear();
+        }
+      });
       files.addReplayWrites(writes);
       files.markReplayed();
     } catch (QuorateException e) {
@@ -285,12 +279,11 @@ final class RollbackReplay {
   static void force(KvImpl kv, RolledBackRecord lost, List<RemoteRollbackFiles> all) {
     for (var files : all) {
       var found = new ArrayList<io.quorate.proto.v1.RolledBackRecord>();
-      files.records(
-          record -> {
-            if (describes(record, lost)) {
-              found.add(record);
-            }
-          });
+      files.records(record -> {
+        if (describes(record, lost)) {
+          found.add(record);
+        }
+      });
       if (!found.isEmpty()) {
         new RollbackReplay(kv, files, all).force(found.get(0), lost);
         return;
@@ -334,14 +327,13 @@ final class RollbackReplay {
 
   /** Visits the records for which no other node has saved a newer value. */
   private void forEachRecord(Consumer<io.quorate.proto.v1.RolledBackRecord> consumer) {
-    files.records(
-        record -> {
-          var longerIsUncommitted = inLongerCopy.get(Name.of(record));
-          if (longerIsUncommitted == null
-              || (longerIsUncommitted && !record.getOrigin().getUncommitted())) {
-            consumer.accept(record);
-          }
-        });
+    files.records(record -> {
+      var longerIsUncommitted = inLongerCopy.get(Name.of(record));
+      if (longerIsUncommitted == null
+          || (longerIsUncommitted && !record.getOrigin().getUncommitted())) {
+        consumer.accept(record);
+      }
+    });
   }
 
   private Compared compare(io.quorate.proto.v1.RolledBackRecord record) {

@@ -193,11 +193,10 @@ abstract class ScanCursorImpl<T> implements Iterable<T>, AutoCloseable {
       var unused =
           pending
               .result()
-              .thenAccept(
-                  page ->
-                      page.next()
-                          .map(PageToken::parse)
-                          .ifPresent(next -> kv.release(callOptions, request, next)));
+              .thenAccept(page ->
+                  page.next()
+                      .map(PageToken::parse)
+                      .ifPresent(next -> kv.release(callOptions, request, next)));
     }
   }
 

@@ -172,13 +172,10 @@ final class SessionTokenTracker {
     // If the lost write was an uncommitted put, the earlier committed writes still exist. Keep
     // their log position so that session reads continue to see them.
     var truncated = lost.term() == truncatedTerm;
-    highest.updateAndGet(
-        current ->
-            current == null
-                    || current.epoch() < epoch
-                    || (!truncated && current.max(lost).equals(lost))
-                ? null
-                : current);
+    highest.updateAndGet(current ->
+        current == null || current.epoch() < epoch || (!truncated && current.max(lost).equals(lost))
+            ? null
+            : current);
     written.headMap(epoch).clear();
     observed.headMap(epoch).clear();
   }

@@ -57,10 +57,8 @@ record StatusCollector(UnaryRpcClient unary, Duration timeout) {
     findNode(first, first.getReportedBy()).ifPresent(node -> addresses.remove(node.getAddress()));
     var pending =
         addresses.stream()
-            .map(
-                address ->
-                    CompletableFuture.supplyAsync(
-                        () -> query(address, limit), StatusCollector::start))
+            .map(address ->
+                CompletableFuture.supplyAsync(() -> query(address, limit), StatusCollector::start))
             .toList();
     var views = new ArrayList<>(List.of(first));
     pending.forEach(future -> future.join().ifPresent(views::add));
@@ -135,12 +133,11 @@ record StatusCollector(UnaryRpcClient unary, Duration timeout) {
     var byId = new LinkedHashMap<String, MirrorStatus>();
     Stream.concat(Stream.of(best), views.stream())
         .flatMap(view -> view.getMirrorsList().stream())
-        .forEach(
-            mirror ->
-                byId.merge(
-                    mirror.getNodeId(),
-                    mirror,
-                    (first, other) -> isLost(first) && !isLost(other) ? other : first));
+        .forEach(mirror ->
+            byId.merge(
+                mirror.getNodeId(),
+                mirror,
+                (first, other) -> isLost(first) && !isLost(other) ? other : first));
     return byId.values();
   }
 
@@ -153,10 +150,9 @@ record StatusCollector(UnaryRpcClient unary, Duration timeout) {
     var own = findNode(view, view.getReportedBy()).orElse(NodeStatus.getDefaultInstance());
     var peers =
         all.stream()
-            .filter(
-                other ->
-                    other.getNodesList().stream()
-                        .anyMatch(node -> isSame(node, own) && !node.getReachable()))
+            .filter(other ->
+                other.getNodesList().stream()
+                    .anyMatch(node -> isSame(node, own) && !node.getReachable()))
             .map(ClusterStatus::getReportedBy)
             .toList();
     if (peers.isEmpty()) return Optional.empty();

@@ -223,13 +223,12 @@ public final class StatusDecoder {
         constant(security.getTlsMode(), NodeStatus.TlsMode.UNKNOWN),
         security.getAuthEnforced(),
         security.getCertificatesList().stream()
-            .<NodeStatus.Certificate>map(
-                certificate ->
-                    new AdminResults.Certificate(
-                        certificate.getPurpose(),
-                        certificate.getSubject(),
-                        certificate.getSerial(),
-                        Instant.ofEpochMilli(certificate.getExpiresMs())))
+            .<NodeStatus.Certificate>map(certificate ->
+                new AdminResults.Certificate(
+                    certificate.getPurpose(),
+                    certificate.getSubject(),
+                    certificate.getSerial(),
+                    Instant.ofEpochMilli(certificate.getExpiresMs())))
             .toList(),
         nonEmpty(security.getReloadError()));
   }
@@ -311,9 +310,8 @@ public final class StatusDecoder {
         report.getDifferencesList().stream().map(StatusDecoder::difference).toList(),
         report.getTruncated(),
         report.getNodesList().stream()
-            .<ScrubReport.Node>map(
-                node ->
-                    new AdminResults.Node(node.getId(), result(node.getResult()), node.getReason()))
+            .<ScrubReport.Node>map(node ->
+                new AdminResults.Node(node.getId(), result(node.getResult()), node.getReason()))
             .toList());
   }
 

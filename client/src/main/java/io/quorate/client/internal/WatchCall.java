@@ -383,14 +383,13 @@ final class WatchCall implements WatchHandle {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      context.loop.run(
-          () -> {
-            if (stream == this) {
-              var reason = ErrorMapper.text(connection.node().address(), status, trailers);
-              var error = context.channels.security.withHint(StatusDetails.error(trailers));
-              onStreamFailed(this, reason, error);
-            }
-          });
+      context.loop.run(() -> {
+        if (stream == this) {
+          var reason = ErrorMapper.text(connection.node().address(), status, trailers);
+          var error = context.channels.security.withHint(StatusDetails.error(trailers));
+          onStreamFailed(this, reason, error);
+        }
+      });
     }
   }
 }

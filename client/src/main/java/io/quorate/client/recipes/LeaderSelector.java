@@ -105,14 +105,13 @@ public final class LeaderSelector extends Recipe {
     var taskThread = Thread.currentThread();
     active = leadership;
     try {
-      leadership.onLost(
-          loss -> {
-            synchronized (lock) {
-              if (leadership.equals(active)) { // A late callback must not interrupt the next run.
-                taskThread.interrupt();
-              }
-            }
-          });
+      leadership.onLost(loss -> {
+        synchronized (lock) {
+          if (leadership.equals(active)) { // A late callback must not interrupt the next run.
+            taskThread.interrupt();
+          }
+        }
+      });
       if (isRunning() && leadership.isHeld()) {
         task.lead(leadership);
       }

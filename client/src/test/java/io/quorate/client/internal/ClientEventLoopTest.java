@@ -32,13 +32,11 @@ class ClientEventLoopTest {
   void keepsRunningUntilTheStopConditionHolds() throws InterruptedException {
     var canStop = new AtomicBoolean();
     var polls = new CountDownLatch(3);
-    loop.tryExecute(
-        () ->
-            loop.close(
-                () -> {
-                  polls.countDown();
-                  return canStop.get();
-                }));
+    loop.tryExecute(() ->
+        loop.close(() -> {
+          polls.countDown();
+          return canStop.get();
+        }));
     assertTrue(polls.await(5, TimeUnit.SECONDS));
     assertTrue(
         loop.tryExecute(() -> {}),
@@ -59,20 +57,19 @@ class ClientEventLoopTest {
     var timeoutNanos = TimeUnit.MILLISECONDS.toNanos(20);
     var first = new CompletableFuture<String>();
     var expired = new CompletableFuture<Void>();
-    loop.tryExecute(
-        () -> {
-          loop.scheduleTimeout(
-              () -> {
-                first.complete("timeout");
-                expired.complete(null);
-              },
-              timeoutNanos);
-          var unused = loop.schedule(() -> first.complete("response"), 2 * timeoutNanos);
-          var busyUntil = System.nanoTime() + 2 * timeoutNanos;
-          while (System.nanoTime() - busyUntil < 0) {
-            Thread.onSpinWait();
-          }
-        });
+    loop.tryExecute(() -> {
+      loop.scheduleTimeout(
+          () -> {
+            first.complete("timeout");
+            expired.complete(null);
+          },
+          timeoutNanos);
+      var unused = loop.schedule(() -> first.complete("response"), 2 * timeoutNanos);
+      var busyUntil = System.nanoTime() + 2 * timeoutNanos;
+      while (System.nanoTime() - busyUntil < 0) {
+        Thread.onSpinWait();
+      }
+    });
     await().until(expired::isDone);
     assertEquals("response", first.join());
     loop.tryExecute(() -> loop.close(() -> true));
@@ -86,11 +83,10 @@ class ClientEventLoopTest {
     var later = new CompletableFuture<Future<?>>();
     // The last client shares its thread, which keeps running when that client stops.
     var stopping = others.get(others.size() - 1);
-    stopping.tryExecute(
-        () -> {
-          later.complete(stopping.schedule(() -> ran.set(true), 0));
-          stopping.close(() -> true);
-        });
+    stopping.tryExecute(() -> {
+      later.complete(stopping.schedule(() -> ran.set(true), 0));
+      stopping.close(() -> true);
+    });
     await().until(() -> later.join().isDone());
     assertFalse(ran.get());
     others.forEach(other -> other.tryExecute(() -> other.close(() -> true)));

@@ -22,11 +22,10 @@ class SharedTimerTest {
   @Test
   void earlierDueTimeReplacesALaterOne() throws Exception {
     var timer = new SharedTimer(loop, runs::release);
-    loop.run(
-        () -> {
-          timer.runBy(System.nanoTime() + LONG);
-          timer.runBy(System.nanoTime() + 1);
-        });
+    loop.run(() -> {
+      timer.runBy(System.nanoTime() + LONG);
+      timer.runBy(System.nanoTime() + 1);
+    });
     assertTrue(runs.tryAcquire(10, TimeUnit.SECONDS));
   }
 

@@ -78,9 +78,8 @@ final class ThirdPartyLicenses {
     lines.add("Quorate includes the following software. The licenses of the Java runtime are in");
     lines.add("lib/quorate/runtime/legal. The other license texts and notices follow this list.\n");
     index.stream().sorted().forEach(lines::add);
-    texts.forEach(
-        (text, sources) ->
-            lines.addAll(List.of("", RULE, String.join("\n", sources), RULE, "", text)));
+    texts.forEach((text, sources) ->
+        lines.addAll(List.of("", RULE, String.join("\n", sources), RULE, "", text)));
     return String.join("\n", lines) + "\n";
   }
 }

@@ -64,9 +64,8 @@ final class ClusterHealth {
       var missing = new HashSet<>(voters);
       missing.removeAll(DrillContext.members(status));
       return problem(status)
-          .or(
-              () ->
-                  missing.stream().findFirst().map(name -> name + " has not rejoined the cluster"))
+          .or(() ->
+              missing.stream().findFirst().map(name -> name + " has not rejoined the cluster"))
           .map(Result::unhealthy)
           .orElseGet(() -> new Result(Optional.of(status), ""));
     } catch (QuorateException e) {
@@ -96,15 +95,12 @@ final class ClusterHealth {
         () ->
             admin.status().nodes().stream()
                 .filter(node -> node.name().equals(name))
-                .filter(
-                    node ->
-                        node.state() != NodeStatus.State.RUNNING
-                            || node.raft().appliedIndex() < index)
+                .filter(node ->
+                    node.state() != NodeStatus.State.RUNNING || node.raft().appliedIndex() < index)
                 .findFirst()
-                .map(
-                    node ->
-                        "it is %s, and has applied %d of %d entries"
-                            .formatted(node.state(), node.raft().appliedIndex(), index)));
+                .map(node ->
+                    "it is %s, and has applied %d of %d entries"
+                        .formatted(node.state(), node.raft().appliedIndex(), index)));
   }
 
   /** Repeats a check until it finds no problem or the timeout expires, and returns its result. */

@@ -80,11 +80,10 @@ record DrillMeasurements(
   private static List<String> violations(History history) {
     return Checker.all(InitialState.ABSENT).stream()
         .map(checker -> checker.check(history))
-        .flatMap(
-            report ->
-                Stream.concat(
-                    report.violations().stream().map(DrillMeasurements::describe),
-                    report.unknowns().stream()))
+        .flatMap(report ->
+            Stream.concat(
+                report.violations().stream().map(DrillMeasurements::describe),
+                report.unknowns().stream()))
         .limit(MAX_VIOLATIONS)
         .toList();
   }

@@ -299,15 +299,14 @@ public final class DrillRun {
   }
 
   private InjectedFault inject(Fault fault, boolean wasLeader) throws Exception {
-    cleanup.runIfOpen(
-        () -> {
-          var newLeader = wasLeader && fault.endsLeadership();
-          var before = System.nanoTime();
-          fault.inject();
-          var at = fault.isGradual() ? System.nanoTime() : before;
-          injectedFaults.add(
-              new InjectedFault(fault.node(), wasLeader, newLeader, at, fault.promotedNanos()));
-        });
+    cleanup.runIfOpen(() -> {
+      var newLeader = wasLeader && fault.endsLeadership();
+      var before = System.nanoTime();
+      fault.inject();
+      var at = fault.isGradual() ? System.nanoTime() : before;
+      injectedFaults.add(
+          new InjectedFault(fault.node(), wasLeader, newLeader, at, fault.promotedNanos()));
+    });
     return injectedFaults.getLast();
   }
 

@@ -95,12 +95,11 @@ final class DrillWorkload {
   private void probe() {
     for (var count = 1L; !stopped; count++) {
       var value = "p" + count;
-      ignoringFailure(
-          () -> {
-            var invokedAt = System.nanoTime();
-            var put = client.kv().put(probeKey(prefix), value);
-            acknowledged.add(new Acknowledged(invokedAt, System.nanoTime(), put.write().node()));
-          });
+      ignoringFailure(() -> {
+        var invokedAt = System.nanoTime();
+        var put = client.kv().put(probeKey(prefix), value);
+        acknowledged.add(new Acknowledged(invokedAt, System.nanoTime(), put.write().node()));
+      });
       pause(PROBE_PAUSE_MS);
     }
   }

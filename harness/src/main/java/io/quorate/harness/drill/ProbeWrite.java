@@ -23,13 +23,12 @@ record ProbeWrite(long invokedNanos, long endNanos, boolean acknowledged) {
             .sorted(Comparator.comparingLong(Operation::invokedAt))
             .toList();
     return IntStream.range(0, writes.size())
-        .mapToObj(
-            i -> {
-              var write = writes.get(i);
-              var next = i + 1 < writes.size() ? writes.get(i + 1).invokedAt() : write.invokedAt();
-              var end = write.returnedAt() == Long.MAX_VALUE ? next : write.returnedAt();
-              return new ProbeWrite(write.invokedAt(), end, write.ok());
-            })
+        .mapToObj(i -> {
+          var write = writes.get(i);
+          var next = i + 1 < writes.size() ? writes.get(i + 1).invokedAt() : write.invokedAt();
+          var end = write.returnedAt() == Long.MAX_VALUE ? next : write.returnedAt();
+          return new ProbeWrite(write.invokedAt(), end, write.ok());
+        })
         .toList();
   }
 }

@@ -63,11 +63,10 @@ public final class ReportJson {
                   first.map(at -> NanosToMillis.of(at - fault.atNanos())).orElse(null));
       fault
           .promotedNanos()
-          .ifPresent(
-              requestedAt ->
-                  fields.add(
-                      "promotion_ms",
-                      first.map(at -> NanosToMillis.of(at - requestedAt)).orElse(null)));
+          .ifPresent(requestedAt ->
+              fields.add(
+                  "promotion_ms",
+                  first.map(at -> NanosToMillis.of(at - requestedAt)).orElse(null)));
       all.add(fields);
     }
     return all;

@@ -135,13 +135,12 @@ public final class RollingRestart {
           () -> progress.accept(client.replication().withTimeout(timeout).promote().message()));
     }
     requireSafe(name, timeout, Kind.FAILED);
-    cleanup.runIfOpen(
-        () -> {
-          pending.remove(name);
-          var outcome = cluster.stop(List.of(node), Fault.GracefulStop.GRACE).get(name);
-          progress.accept(name + " " + outcome);
-          cluster.startAndAwait(node, timeout);
-        });
+    cleanup.runIfOpen(() -> {
+      pending.remove(name);
+      var outcome = cluster.stop(List.of(node), Fault.GracefulStop.GRACE).get(name);
+      progress.accept(name + " " + outcome);
+      cluster.startAndAwait(node, timeout);
+    });
     cluster.awaitReady(name, timeout);
     var lag = hasPeers(node) ? health.awaitCaughtUp(name, timeout).orElse(null) : null;
     if (lag != null) {

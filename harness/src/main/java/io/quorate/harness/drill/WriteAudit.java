@@ -45,10 +45,9 @@ record WriteAudit(long lost, long duplicated) {
   static long lostExcluding(Set<Put> excluded, History history) {
     var rest =
         history.operations().stream()
-            .filter(
-                operation ->
-                    !operation.mutates()
-                        || !excluded.contains(new Put(operation.key(), operation.written())))
+            .filter(operation ->
+                !operation.mutates()
+                    || !excluded.contains(new Put(operation.key(), operation.written())))
             .toList();
     return of(History.of(rest)).lost();
   }

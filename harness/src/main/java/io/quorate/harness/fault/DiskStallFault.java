@@ -203,12 +203,11 @@ public final class DiskStallFault implements Fault {
       return lines.stream()
           .map(line -> line.split(" ", -1))
           .filter(fields -> fields.length > 6 && List.of(fields).contains("-"))
-          .map(
-              fields ->
-                  new MountInfo(
-                      Path.of(fields[4].replace("\\040", " ")),
-                      fields[2],
-                      fields[List.of(fields).indexOf("-") + 1]))
+          .map(fields ->
+              new MountInfo(
+                  Path.of(fields[4].replace("\\040", " ")),
+                  fields[2],
+                  fields[List.of(fields).indexOf("-") + 1]))
           .toList();
     }
 

@@ -84,14 +84,13 @@ public final class NoisyNeighborFault implements Fault {
             .formatted(open.load.completed(), open.load.failed()));
     result
         .micros()
-        .forEach(
-            (kind, micros) ->
-                progress.accept(
-                    "quiet client: %s p50 %,d ms, max %,d ms"
-                        .formatted(
-                            kind,
-                            micros.getValueAtPercentile(50) / 1000,
-                            micros.getMaxValue() / 1000)));
+        .forEach((kind, micros) ->
+            progress.accept(
+                "quiet client: %s p50 %,d ms, max %,d ms"
+                    .formatted(
+                        kind,
+                        micros.getValueAtPercentile(50) / 1000,
+                        micros.getMaxValue() / 1000)));
     if (!result.errors().isEmpty()) {
       violations.add(
           "the quiet client had %d errors, the first of which was: %s"

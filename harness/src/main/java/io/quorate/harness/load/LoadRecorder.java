@@ -90,11 +90,10 @@ final class LoadRecorder {
     var startNanos = from;
     from = clock.nanos();
     var failed = new HashMap<FailureCategory, Long>();
-    failures.forEach(
-        (key, counter) -> {
-          var count = counter.sumThenReset();
-          if (count > 0) failed.put(key, count);
-        });
+    failures.forEach((key, counter) -> {
+      var count = counter.sumThenReset();
+      if (count > 0) failed.put(key, count);
+    });
     return new IntervalResults(
         startNanos,
         from,

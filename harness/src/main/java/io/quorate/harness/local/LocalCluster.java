@@ -139,14 +139,12 @@ public final class LocalCluster {
    */
   public LocalNode node(String name) {
     return file.node(name)
-        .orElseThrow(
-            () ->
-                HarnessException.failed(
-                    "unknown node '"
-                        + name
-                        + "'; expected one of "
-                        + String.join(
-                            ", ", file.allNodes().stream().map(LocalNode::name).toList())));
+        .orElseThrow(() ->
+            HarnessException.failed(
+                "unknown node '"
+                    + name
+                    + "'; expected one of "
+                    + String.join(", ", file.allNodes().stream().map(LocalNode::name).toList())));
   }
 
   /**
@@ -156,13 +154,12 @@ public final class LocalCluster {
    */
   public NodeProcess process(LocalNode node) {
     return NodeProcess.find(node)
-        .orElseThrow(
-            () ->
-                HarnessException.failed(
-                    node.name()
-                        + " is not running; start it with `%s up ".formatted(CliCommandName.NAME)
-                        + node.name()
-                        + "`"));
+        .orElseThrow(() ->
+            HarnessException.failed(
+                node.name()
+                    + " is not running; start it with `%s up ".formatted(CliCommandName.NAME)
+                    + node.name()
+                    + "`"));
   }
 
   /** Returns the members and mirrors that are not running. */

@@ -172,16 +172,15 @@ public final class NodeConfigFile {
   }
 
   private static void append(StringBuilder text, Map<?, ?> map, String indent) {
-    map.forEach(
-        (key, value) -> {
-          text.append(indent).append(key).append(':');
-          if (value instanceof Map<?, ?> nested) {
-            text.append('\n');
-            append(text, nested, indent + "  ");
-          } else {
-            text.append(' ').append(scalar(value.toString())).append('\n');
-          }
-        });
+    map.forEach((key, value) -> {
+      text.append(indent).append(key).append(':');
+      if (value instanceof Map<?, ?> nested) {
+        text.append('\n');
+        append(text, nested, indent + "  ");
+      } else {
+        text.append(' ').append(scalar(value.toString())).append('\n');
+      }
+    });
   }
 
   // Formats a value as a YAML scalar. Strings are quoted as in JSON, because every JSON string is

@@ -91,18 +91,17 @@ class RecordedHistoryTest {
       var threads = Executors.newFixedThreadPool(8);
       for (var thread = 0; thread < 8; thread++) {
         var name = thread;
-        threads.execute(
-            () -> {
-              for (var i = 0; i < 1_000; i++) {
-                var key = "k" + i % 7;
-                var value = name + "-" + i;
-                var write = recorder.invoke(OperationKind.WRITE, key, value);
-                map.put(key, value);
-                write.ok(OperationCompletion.NONE);
-                var read = recorder.invoke(OperationKind.READ, key, null);
-                read.ok(map.get(key), OperationCompletion.NONE);
-              }
-            });
+        threads.execute(() -> {
+          for (var i = 0; i < 1_000; i++) {
+            var key = "k" + i % 7;
+            var value = name + "-" + i;
+            var write = recorder.invoke(OperationKind.WRITE, key, value);
+            map.put(key, value);
+            write.ok(OperationCompletion.NONE);
+            var read = recorder.invoke(OperationKind.READ, key, null);
+            read.ok(map.get(key), OperationCompletion.NONE);
+          }
+        });
       }
       threads.shutdown();
       assertTrue(threads.awaitTermination(60, TimeUnit.SECONDS));

@@ -74,19 +74,17 @@ class CleanupStackTest {
     var proceed = new CountDownLatch(1);
     var injector =
         Thread.ofPlatform()
-            .start(
-                () -> {
-                  try {
-                    cleanup.runIfOpen(
-                        () -> {
-                          injecting.countDown();
-                          proceed.await();
-                          done.add("injected");
-                        });
-                  } catch (Exception e) {
-                    done.add(e.toString());
-                  }
+            .start(() -> {
+              try {
+                cleanup.runIfOpen(() -> {
+                  injecting.countDown();
+                  proceed.await();
+                  done.add("injected");
                 });
+              } catch (Exception e) {
+                done.add(e.toString());
+              }
+            });
     injecting.await();
     var cleaner = Thread.ofPlatform().start(() -> done.addAll(cleanup.runAll()));
     org.awaitility.Awaitility.await().until(() -> cleaner.getState() == Thread.State.BLOCKED);

@@ -57,10 +57,9 @@ class BootVersionsIT {
       assertThat(output()).contains("(v" + version + ")");
       await()
           .atMost(Duration.ofMinutes(1))
-          .untilAsserted(
-              () ->
-                  assertThat(get(http, base.resolve("/actuator/health/quorate")))
-                      .contains("\"UP\"", cluster.endpoints().getFirst()));
+          .untilAsserted(() ->
+              assertThat(get(http, base.resolve("/actuator/health/quorate")))
+                  .contains("\"UP\"", cluster.endpoints().getFirst()));
 
       var put =
           HttpRequest.newBuilder(base.resolve("/greetings/ada"))

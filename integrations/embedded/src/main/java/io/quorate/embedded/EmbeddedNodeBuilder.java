@@ -259,11 +259,10 @@ public final class EmbeddedNodeBuilder {
         CompletableFuture.runAsync(() -> client.admin().localStatus(config.grpcAddress()));
     // Opening the node can wait for other members indefinitely, so it needs a thread of its own.
     var opening =
-        new FutureTask<>(
-            () -> {
-              node.serve();
-              return true;
-            });
+        new FutureTask<>(() -> {
+          node.serve();
+          return true;
+        });
     Thread opener = Thread.ofPlatform().name("quorate-start").start(opening);
     resources.add(opener::join);
     resources.add(opener::interrupt);

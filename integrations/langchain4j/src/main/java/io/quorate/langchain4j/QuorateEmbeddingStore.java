@@ -176,13 +176,12 @@ public final class QuorateEmbeddingStore implements EmbeddingStore<TextSegment> 
       return null;
     }
     var metadata = new HashMap<String, Object>();
-    fields.forEach(
-        (name, value) -> {
-          // Other clients can store values and names that LangChain4j's metadata rejects.
-          if (value != null && !name.isBlank() && !name.equals(textField)) {
-            metadata.put(name, value instanceof Number ? value : value.toString());
-          }
-        });
+    fields.forEach((name, value) -> {
+      // Other clients can store values and names that LangChain4j's metadata rejects.
+      if (value != null && !name.isBlank() && !name.equals(textField)) {
+        metadata.put(name, value instanceof Number ? value : value.toString());
+      }
+    });
     return TextSegment.from(text, Metadata.from(metadata));
   }
 
@@ -190,10 +189,9 @@ public final class QuorateEmbeddingStore implements EmbeddingStore<TextSegment> 
   private static String wellFormed(String text) {
     var result = new StringBuilder(text.length());
     text.codePoints()
-        .forEach(
-            point ->
-                result.appendCodePoint(
-                    Character.getType(point) == Character.SURROGATE ? 0xFFFD : point));
+        .forEach(point ->
+            result.appendCodePoint(
+                Character.getType(point) == Character.SURROGATE ? 0xFFFD : point));
     return result.toString();
   }
 
@@ -253,10 +251,8 @@ public final class QuorateEmbeddingStore implements EmbeddingStore<TextSegment> 
         }
       } else if (collection
           .describe()
-          .filter(
-              info ->
-                  info.options().dimension() > 0
-                      && info.options().metric() == DistanceMetric.COSINE)
+          .filter(info ->
+              info.options().dimension() > 0 && info.options().metric() == DistanceMetric.COSINE)
           .isEmpty()) {
         throw new IllegalStateException(
             "there is no collection \"%s\" with vectors and the cosine metric; create it, or call createIfAbsent"

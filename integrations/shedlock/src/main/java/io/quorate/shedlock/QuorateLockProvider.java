@@ -159,13 +159,12 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
       return attempt(
           action,
           () ->
-              uninterruptibly(
-                  () -> {
-                    Optional<KeyValue> held =
-                        kv.get(key).kv().filter(current -> current.valueString().equals(holder));
-                    held.ifPresent(write);
-                    return held.isPresent();
-                  }));
+              uninterruptibly(() -> {
+                Optional<KeyValue> held =
+                    kv.get(key).kv().filter(current -> current.valueString().equals(holder));
+                held.ifPresent(write);
+                return held.isPresent();
+              }));
     }
 
     private boolean attempt(String action, BooleanSupplier requests) {

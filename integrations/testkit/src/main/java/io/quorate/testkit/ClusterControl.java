@@ -214,12 +214,11 @@ public final class ClusterControl {
    */
   private static boolean isHealthy(ClusterStatus status, LocalNode node) {
     return status.nodes().stream()
-        .anyMatch(
-            each ->
-                each.name().equals(node.name())
-                    && each.reachable()
-                    && each.state() == NodeStatus.State.RUNNING
-                    && each.voter() != node.learner());
+        .anyMatch(each ->
+            each.name().equals(node.name())
+                && each.reachable()
+                && each.state() == NodeStatus.State.RUNNING
+                && each.voter() != node.learner());
   }
 
   /**
@@ -553,18 +552,17 @@ public final class ClusterControl {
 
   /** Injects a fault, and undoes it if the injection fails partway. */
   private static void inject(Fault fault) {
-    Faults.run(
-        () -> {
-          var refusal = fault.unsupportedReason();
-          if (refusal.isPresent()) throw new IllegalStateException(refusal.get());
-          try {
-            fault.prepare();
-            fault.inject();
-          } catch (IOException | InterruptedException | RuntimeException e) {
-            Faults.cleanUp(fault::undo);
-            throw e;
-          }
-        });
+    Faults.run(() -> {
+      var refusal = fault.unsupportedReason();
+      if (refusal.isPresent()) throw new IllegalStateException(refusal.get());
+      try {
+        fault.prepare();
+        fault.inject();
+      } catch (IOException | InterruptedException | RuntimeException e) {
+        Faults.cleanUp(fault::undo);
+        throw e;
+      }
+    });
   }
 
   /**

@@ -17,11 +17,10 @@ final class Faults {
   }
 
   static void run(Action action) {
-    call(
-        () -> {
-          action.run();
-          return true;
-        });
+    call(() -> {
+      action.run();
+      return true;
+    });
   }
 
   /** Runs cleanup on a new thread, so that an interrupt of the test cannot leave a fault behind. */

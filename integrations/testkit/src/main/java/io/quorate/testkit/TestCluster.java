@@ -122,11 +122,10 @@ final class TestCluster implements AutoCloseable {
     try {
       control.healHostFaults();
     } finally {
-      Faults.cleanUp(
-          () -> {
-            processes.stop(processes.nodes(), SHUTDOWN_GRACE_PERIOD);
-            if (!failed) processes.wipe();
-          });
+      Faults.cleanUp(() -> {
+        processes.stop(processes.nodes(), SHUTDOWN_GRACE_PERIOD);
+        if (!failed) processes.wipe();
+      });
     }
   }
 }

@@ -139,27 +139,23 @@ public record AdminCall<Q extends Message, A extends Message>(
 
     /** Runs the handler on the leader. */
     public AdminCall<Q, A> onLeader(Handler<Member, Q, A> handler) {
-      return forMembers(
-          (member, request, context) -> {
-            AdminForwarder forwarder = member.forwarder();
-            // Unlike an elected leader, an appointed primary can make changes without a majority.
-            Supplier<A> local =
-                () ->
-                    (forwarder.hasPrimary() ? confirmed(handler) : handler)
-                        .handle(member, request, context);
-            return forwarder.onLeader(method, request, context, local);
-          });
+      return forMembers((member, request, context) -> {
+        AdminForwarder forwarder = member.forwarder();
+        // Unlike an elected leader, an appointed primary can make changes without a majority.
+        Supplier<A> local =
+            () ->
+                (forwarder.hasPrimary() ? confirmed(handler) : handler)
+                    .handle(member, request, context);
+        return forwarder.onLeader(method, request, context, local);
+      });
     }
 
     /** Runs the handler on the member whose name or ID the request contains. */
     public AdminCall<Q, A> onNamedMember(Function<Q, String> name, Handler<Member, Q, A> handler) {
-      return forMembers(
-          (member, request, context) -> {
-            Supplier<A> local = () -> confirmed(handler).handle(member, request, context);
-            return member
-                .forwarder()
-                .onMember(name.apply(request), method, request, context, local);
-          });
+      return forMembers((member, request, context) -> {
+        Supplier<A> local = () -> confirmed(handler).handle(member, request, context);
+        return member.forwarder().onMember(name.apply(request), method, request, context, local);
+      });
     }
 
     private AdminCall<Q, A> forMembers(Handler<Member, Q, A> handler) {

@@ -182,9 +182,8 @@ public final class AdminCallTable {
       recovery(ClusterGrpc.getPromoteReplicaMethod())
           .confirmIf(request -> request.getAcceptLoss() && !request.getDryRun())
           .command(request -> promoteCommand(request.getNode()))
-          .onAnyMember(
-              (member, it, context) ->
-                  member.promote(Promotion.of(it, context.deadline()), context));
+          .onAnyMember((member, it, context) ->
+              member.promote(Promotion.of(it, context.deadline()), context));
 
   public static final AdminCall<SetReplicationModeRequest, PromotionReply> SET_REPLICATION_MODE =
       recovery(ClusterGrpc.getSetReplicationModeMethod())
@@ -195,17 +194,15 @@ public final class AdminCallTable {
       recovery(ClusterGrpc.getSetAutoFailoverMethod())
           .confirmIf(request -> !request.getEnabled() && !request.getDryRun())
           .command(_ -> "replication auto-failover off")
-          .onAnyMember(
-              (member, it, context) ->
-                  member.promote(Promotion.of(it, context.deadline()), context));
+          .onAnyMember((member, it, context) ->
+              member.promote(Promotion.of(it, context.deadline()), context));
 
   public static final AdminCall<RecoverClusterRequest, PromotionReply> RECOVER_CLUSTER =
       recovery(ClusterGrpc.getRecoverClusterMethod())
           .confirmIf(request -> !request.getDryRun())
           .command(request -> "recover quorum" + (request.getAcceptLoss() ? " --accept-loss" : ""))
-          .onAnyMember(
-              (member, it, context) ->
-                  member.promote(Promotion.of(it, context.deadline()), context));
+          .onAnyMember((member, it, context) ->
+              member.promote(Promotion.of(it, context.deadline()), context));
 
   public static final AdminCall<RestoreClusterRequest, PromotionReply> RESTORE_CLUSTER =
       recovery(ClusterGrpc.getRestoreClusterMethod())
@@ -268,11 +265,10 @@ public final class AdminCallTable {
   public static final AdminCall<CompactDiskRequest, DirectoryUsage> COMPACT_DISK =
       AdminCall.of(ClusterGrpc.getCompactDiskMethod(), CLUSTER_ADMIN)
           .alwaysServed()
-          .onAnyNode(
-              (node, _, _) -> {
-                node.compact();
-                return node.disk().measure();
-              });
+          .onAnyNode((node, _, _) -> {
+            node.compact();
+            return node.disk().measure();
+          });
 
   public static final AdminCall<ReplicationSettings, ReplicationConfigured> CONFIGURE_REPLICATION =
       AdminCall.of(ClusterGrpc.getConfigureReplicationMethod(), CLUSTER_ADMIN)

@@ -74,12 +74,11 @@ public final class DocumentJson {
   private static Fields fields(JsonNode json, int depth) {
     var fields = Fields.newBuilder();
     json.properties()
-        .forEach(
-            field ->
-                fields.addFields(
-                    Field.newBuilder()
-                        .setName(field.getKey())
-                        .setValue(value(field.getValue(), depth))));
+        .forEach(field ->
+            fields.addFields(
+                Field.newBuilder()
+                    .setName(field.getKey())
+                    .setValue(value(field.getValue(), depth))));
     return fields.build();
   }
 

@@ -32,13 +32,12 @@ public interface LockApi {
   default CompletableFuture<AcquireLockReply> acquireIfFree(
       AcquireLockRequest request, RequestContext context, LimitExceededException rejection) {
     return acquire(request.toBuilder().clearWaitMs().build(), context)
-        .thenApply(
-            reply -> {
-              if (!reply.getAcquired()) {
-                throw rejection;
-              }
-              return reply;
-            });
+        .thenApply(reply -> {
+          if (!reply.getAcquired()) {
+            throw rejection;
+          }
+          return reply;
+        });
   }
 
   /** Releases the lock if the lease holds it, and otherwise removes the lease from the queue. */

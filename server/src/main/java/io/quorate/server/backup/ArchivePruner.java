@@ -148,11 +148,10 @@ final class ArchivePruner {
         List<Future<?>> deletions = new ArrayList<>();
         for (SegmentInfo segment : segments) {
           deletions.add(
-              threads.submit(
-                  () -> {
-                    repository.delete(segment.name());
-                    return null;
-                  }));
+              threads.submit(() -> {
+                repository.delete(segment.name());
+                return null;
+              }));
         }
         for (Future<?> deletion : deletions) {
           var _ = ReadAhead.await(deletion);

@@ -248,13 +248,12 @@ public final class BackupCatalog {
               : Optional.of(counting.get(counting.size() - keep));
       satisfied |= oldestKept.isPresent();
       last(counting).ifPresent(latest::add);
-      expired.removeIf(
-          backup -> {
-            boolean onTimeline = cluster.contains(backup);
-            var order = onTimeline ? BY_INDEX : BY_SEQUENCE;
-            return (onTimeline || isResponsibleFor(cluster, backup))
-                && oldestKept.map(oldest -> order.compare(backup, oldest) >= 0).orElse(true);
-          });
+      expired.removeIf(backup -> {
+        boolean onTimeline = cluster.contains(backup);
+        var order = onTimeline ? BY_INDEX : BY_SEQUENCE;
+        return (onTimeline || isResponsibleFor(cluster, backup))
+            && oldestKept.map(oldest -> order.compare(backup, oldest) >= 0).orElse(true);
+      });
     }
     Set<String> affected = new HashSet<>(expired.stream().map(this::root).toList());
     latest.removeIf(backup -> !affected.contains(root(backup)));

@@ -49,12 +49,11 @@ public record BackupTimeline(List<Segment> segments, long startSequence) {
    */
   public boolean contains(String groupId, long term, long index) {
     return segments.stream()
-        .anyMatch(
-            segment ->
-                segment.groupId.equals(groupId)
-                    && segment.firstTerm <= term
-                    && term <= segment.lastTerm
-                    && index <= segment.lastIndex);
+        .anyMatch(segment ->
+            segment.groupId.equals(groupId)
+                && segment.firstTerm <= term
+                && term <= segment.lastTerm
+                && index <= segment.lastIndex);
   }
 
   /** Returns the last index of the epoch that a term belongs to, or -1 if it is not covered. */

@@ -120,11 +120,10 @@ public final class ManualBackups implements BackupApi {
     return scheduler
         .nodeStates
         .get()
-        .orElseThrow(
-            () ->
-                RequestException.refused(
-                    "%s cannot create a backup, because it is not ready or is a witness; send this request to another member, or run `quorate backup create`"
-                        .formatted(node)));
+        .orElseThrow(() ->
+            RequestException.refused(
+                "%s cannot create a backup, because it is not ready or is a witness; send this request to another member, or run `quorate backup create`"
+                    .formatted(node)));
   }
 
   private boolean isInitialized() {

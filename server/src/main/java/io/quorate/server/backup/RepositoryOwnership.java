@@ -99,13 +99,12 @@ public final class RepositoryOwnership {
         .map(name -> name.substring(CLAIMS.length()))
         .filter(other -> !other.equals(groupId) && !predecessors(state).contains(other))
         .findFirst()
-        .map(
-            other ->
-                "backup repository %s belongs to another cluster (ID %s), which has claimed it but stored nothing yet, so this cluster is neither backed up nor archived. If that cluster no longer uses the repository, delete %s from it; otherwise, change backup.repository, or set backup.shared_repository to true"
-                    .formatted(
-                        config.get(BackupSettings.REPOSITORY),
-                        BackupStore.shortId(other),
-                        CLAIMS + other));
+        .map(other ->
+            "backup repository %s belongs to another cluster (ID %s), which has claimed it but stored nothing yet, so this cluster is neither backed up nor archived. If that cluster no longer uses the repository, delete %s from it; otherwise, change backup.repository, or set backup.shared_repository to true"
+                .formatted(
+                    config.get(BackupSettings.REPOSITORY),
+                    BackupStore.shortId(other),
+                    CLAIMS + other));
   }
 
   private static List<String> predecessors(LocalState state) {

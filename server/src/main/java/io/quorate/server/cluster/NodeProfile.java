@@ -121,9 +121,8 @@ public record NodeProfile(
    */
   public List<String> memberListWithoutOwnAddress() {
     return initialMembers.entrySet().stream()
-        .map(
-            member ->
-                member.getKey().equals(name) ? name : member.getKey() + "=" + member.getValue())
+        .map(member ->
+            member.getKey().equals(name) ? name : member.getKey() + "=" + member.getValue())
         .toList();
   }
 

@@ -68,14 +68,13 @@ public final class NodeThreads {
       CompletableFuture<T> future, BiConsumer<? super T, ? super Throwable> callback) {
     FatalErrorHandler handler = FatalErrorHandler.current();
     var _ =
-        future.whenComplete(
-            (result, failure) -> {
-              handler.check(failure);
-              try {
-                callback.accept(result, failure);
-              } catch (Error e) {
-                handler.check(e);
-              }
-            });
+        future.whenComplete((result, failure) -> {
+          handler.check(failure);
+          try {
+            callback.accept(result, failure);
+          } catch (Error e) {
+            handler.check(e);
+          }
+        });
   }
 }

@@ -89,17 +89,15 @@ final class CompatibilityAliases {
     Map<String, RawSettingValue> byKey = new LinkedHashMap<>();
     for (RawSettingValue given : source) {
       translated(given, problems)
-          .forEach(
-              (key, text) -> {
-                RawSettingValue value = new RawSettingValue(given.name(), text, given.source());
-                RawSettingValue other = byKey.putIfAbsent(key, value);
-                if (other != null && !agree(key, value, other)) {
-                  problems.add(
-                      "%s (%s) and %s (%s) both set %s: keep one of them"
-                          .formatted(
-                              other.name(), other.source(), value.name(), value.source(), key));
-                }
-              });
+          .forEach((key, text) -> {
+            RawSettingValue value = new RawSettingValue(given.name(), text, given.source());
+            RawSettingValue other = byKey.putIfAbsent(key, value);
+            if (other != null && !agree(key, value, other)) {
+              problems.add(
+                  "%s (%s) and %s (%s) both set %s: keep one of them"
+                      .formatted(other.name(), other.source(), value.name(), value.source(), key));
+            }
+          });
     }
     return byKey;
   }

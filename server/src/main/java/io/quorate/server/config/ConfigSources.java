@@ -49,12 +49,11 @@ record ConfigSources(
 
   List<RawSettingValue> flags() {
     return overrides.entrySet().stream()
-        .map(
-            set ->
-                new RawSettingValue(
-                    set.getKey(),
-                    set.getValue(),
-                    isDevelopment ? SettingSource.DEVELOPMENT : SettingSource.flag(set.getKey())))
+        .map(set ->
+            new RawSettingValue(
+                set.getKey(),
+                set.getValue(),
+                isDevelopment ? SettingSource.DEVELOPMENT : SettingSource.flag(set.getKey())))
         .toList();
   }
 }

@@ -50,20 +50,18 @@ final class EnvironmentSettings {
     environment.entrySet().stream()
         .filter(variable -> !isServiceLink(variable.getKey(), variable.getValue()))
         .sorted(Map.Entry.comparingByKey())
-        .forEach(
-            variable -> {
-              String name = variable.getKey();
-              String key = names.get(name);
-              if (key != null) {
-                given.add(
-                    new RawSettingValue(key, variable.getValue(), SettingSource.environment(name)));
-              } else if (name.startsWith(Setting.ENVIRONMENT_PREFIX)
-                  && !NOT_SETTINGS.contains(name)) {
-                problems.add(
-                    "%s: unknown environment variable%s"
-                        .formatted(name, SettingCatalog.advice(name, keys)));
-              }
-            });
+        .forEach(variable -> {
+          String name = variable.getKey();
+          String key = names.get(name);
+          if (key != null) {
+            given.add(
+                new RawSettingValue(key, variable.getValue(), SettingSource.environment(name)));
+          } else if (name.startsWith(Setting.ENVIRONMENT_PREFIX) && !NOT_SETTINGS.contains(name)) {
+            problems.add(
+                "%s: unknown environment variable%s"
+                    .formatted(name, SettingCatalog.advice(name, keys)));
+          }
+        });
     return given;
   }
 

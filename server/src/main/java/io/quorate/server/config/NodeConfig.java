@@ -176,9 +176,8 @@ public final class NodeConfig {
   /** Returns all settings as they were loaded, even if the file has changed since then. */
   public List<EffectiveSetting> effectiveSettings() {
     return SettingCatalog.ALL.stream()
-        .map(
-            key ->
-                new EffectiveSetting(key.name(), settings.print(key), settings.source(key).text()))
+        .map(key ->
+            new EffectiveSetting(key.name(), settings.print(key), settings.source(key).text()))
         .toList();
   }
 

@@ -168,14 +168,13 @@ public final class NodeSettings {
   private static String nodeName(ResolvedSettings settings) {
     return new StoredNodeConfig(settings.get(DATA_DIR))
         .nodeName()
-        .orElseGet(
-            () -> {
-              String name =
-                  (settings.get(NetworkSettings.ADVERTISE_HOST)
-                          + "-"
-                          + settings.get(NetworkSettings.GRPC_PORT))
-                      .replaceAll("[^A-Za-z0-9._-]", "-");
-              return name.substring(Math.max(0, name.length() - 63));
-            });
+        .orElseGet(() -> {
+          String name =
+              (settings.get(NetworkSettings.ADVERTISE_HOST)
+                      + "-"
+                      + settings.get(NetworkSettings.GRPC_PORT))
+                  .replaceAll("[^A-Za-z0-9._-]", "-");
+          return name.substring(Math.max(0, name.length() - 63));
+        });
   }
 }

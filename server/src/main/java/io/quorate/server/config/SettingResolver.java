@@ -43,11 +43,10 @@ final class SettingResolver {
     if (!isPrimaryOrReplica) {
       others
           .values()
-          .forEach(
-              given ->
-                  warnings.add(
-                      given.source()
-                          + " has no effect: the members setting determines this node's cluster"));
+          .forEach(given ->
+              warnings.add(
+                  given.source()
+                      + " has no effect: the members setting determines this node's cluster"));
     }
   }
 
@@ -135,14 +134,13 @@ final class SettingResolver {
   private void checkNames() {
     Set<String> keys = SettingCatalog.ALL.stream().map(Setting::name).collect(Collectors.toSet());
     for (Map<String, RawSettingValue> layer : layers()) {
-      layer.forEach(
-          (name, given) -> {
-            if (!keys.contains(name)) {
-              problems.add(
-                  "%s: unknown key%s (%s)"
-                      .formatted(name, SettingCatalog.advice(name, keys), given.source()));
-            }
-          });
+      layer.forEach((name, given) -> {
+        if (!keys.contains(name)) {
+          problems.add(
+              "%s: unknown key%s (%s)"
+                  .formatted(name, SettingCatalog.advice(name, keys), given.source()));
+        }
+      });
     }
   }
 

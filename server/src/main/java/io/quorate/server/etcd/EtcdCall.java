@@ -63,9 +63,8 @@ final class EtcdCall {
   /** Unless {@code onRepeat} is null, runs it and writes again after each unknown outcome. */
   CompletableFuture<OperationResult> write(Operation operation, @Nullable Runnable onRepeat) {
     transport.beginWrite();
-    return withContext(
-        context ->
-            new RetriedWrite(api.writes(), operation, onRepeat, context, executor()).start());
+    return withContext(context ->
+        new RetriedWrite(api.writes(), operation, onRepeat, context, executor()).start());
   }
 
   /** Like {@link #write}, but also repeats the operation if a leader change hides its outcome. */

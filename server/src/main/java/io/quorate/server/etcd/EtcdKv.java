@@ -53,11 +53,10 @@ final class EtcdKv {
       return rangeAt(0, request, call);
     }
     return history(request.getSerializable(), call)
-        .thenCompose(
-            history -> {
-              require(request.getRevision() >= floor(history), EtcdError.COMPACTED);
-              return rangeAt(request.getRevision(), request, call);
-            });
+        .thenCompose(history -> {
+          require(request.getRevision() >= floor(history), EtcdError.COMPACTED);
+          return rangeAt(request.getRevision(), request, call);
+        });
   }
 
   private static CompletableFuture<RangeResponse> rangeAt(
@@ -68,11 +67,10 @@ final class EtcdKv {
             (get.hasGet() ? read.setGet(get.getGet()) : read.setGetRange(get.getGetRange()))
                 .build())
         .exceptionallyCompose(EtcdKv::adviseOnSize)
-        .thenApply(
-            reply ->
-                KvResponses.range(request, reply.getGet(), reply.getGetRange())
-                    .setHeader(call.header(reply))
-                    .build());
+        .thenApply(reply ->
+            KvResponses.range(request, reply.getGet(), reply.getGetRange())
+                .setHeader(call.header(reply))
+                .build());
   }
 
   private static CompletableFuture<PutResponse> put(PutRequest request, EtcdCall call) {
@@ -93,11 +91,10 @@ final class EtcdKv {
       return CompletableFuture.failedFuture(failure);
     }
     return call.read(EtcdLeases.get(request.getLease(), false))
-        .thenCompose(
-            reply -> {
-              require(reply.getLease().getFound(), EtcdError.LEASE_NOT_FOUND);
-              return CompletableFuture.failedFuture(failure);
-            });
+        .thenCompose(reply -> {
+          require(reply.getLease().getFound(), EtcdError.LEASE_NOT_FOUND);
+          return CompletableFuture.failedFuture(failure);
+        });
   }
 
   private static CompletableFuture<DeleteRangeResponse> delete(
@@ -139,12 +136,11 @@ final class EtcdKv {
     }
     return call.write(KvRequests.transaction(txn, _ -> 0))
         .exceptionallyCompose(EtcdKv::adviseOnSize)
-        .thenApply(
-            result ->
-                new KvResponses(result.getObservedRevision(), result.getRevision() != 0, _ -> {})
-                    .transaction(txn, result.getTransaction())
-                    .setHeader(call.header(result))
-                    .build());
+        .thenApply(result ->
+            new KvResponses(result.getObservedRevision(), result.getRevision() != 0, _ -> {})
+                .transaction(txn, result.getTransaction())
+                .setHeader(call.header(result))
+                .build());
   }
 
   /**
@@ -162,13 +158,12 @@ final class EtcdKv {
             txn,
             revision -> revision < Math.max(0, floor) || revision > newest ? 0 : revision,
             call)
-        .thenCompose(
-            reply -> {
-              long now = reply.getHeader().getRevision();
-              return revisions(txn).anyMatch(revision -> revision > newest && revision <= now)
-                  ? readPast(txn, floor, now, call)
-                  : CompletableFuture.completedFuture(response(txn, reply, check, call));
-            });
+        .thenCompose(reply -> {
+          long now = reply.getHeader().getRevision();
+          return revisions(txn).anyMatch(revision -> revision > newest && revision <= now)
+              ? readPast(txn, floor, now, call)
+              : CompletableFuture.completedFuture(response(txn, reply, check, call));
+        });
   }
 
   private static CompletableFuture<ReadReply> read(
@@ -208,11 +203,10 @@ final class EtcdKv {
     var response = CompactionResponse.newBuilder();
     if (request.getRevision() <= 0) {
       return history(false, call)
-          .thenApply(
-              history -> {
-                require(request.getRevision() > floor(history), EtcdError.COMPACTED);
-                return response.setHeader(call.header(history)).build();
-              });
+          .thenApply(history -> {
+            require(request.getRevision() > floor(history), EtcdError.COMPACTED);
+            return response.setHeader(call.header(history)).build();
+          });
     }
     var compact = Compact.newBuilder().setRevision(request.getRevision());
     return call.write(Operation.newBuilder().setCompact(compact).build())

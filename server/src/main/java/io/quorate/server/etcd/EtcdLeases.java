@@ -70,28 +70,26 @@ final class EtcdLeases {
     require(seconds <= Limits.LEASE_TTL_MAX_MS / 1000, EtcdError.LEASE_TTL_TOO_LARGE);
     var grant = LeaseGrant.newBuilder().setLeaseId(request.getID()).setTtlMs(seconds * 1000);
     return call.write(Operation.newBuilder().setLeaseGrant(grant).build())
-        .thenApply(
-            result ->
-                LeaseGrantResponse.newBuilder()
-                    .setHeader(call.header(result))
-                    .setID(result.getLease().getLeaseId())
-                    .setTTL(seconds)
-                    .build());
+        .thenApply(result ->
+            LeaseGrantResponse.newBuilder()
+                .setHeader(call.header(result))
+                .setID(result.getLease().getLeaseId())
+                .setTTL(seconds)
+                .build());
   }
 
   private static CompletableFuture<LeaseRevokeResponse> revoke(
       LeaseRevokeRequest request, EtcdCall call) {
     var revoke = LeaseRevoke.newBuilder().setLeaseId(request.getID());
     return call.write(Operation.newBuilder().setLeaseRevoke(revoke).build())
-        .thenCompose(
-            result -> {
-              if (!result.getLease().getMore()) {
-                return CompletableFuture.completedFuture(call.header(result));
-              }
-              var removed = new CompletableFuture<ResponseHeader>();
-              awaitRemoval(request.getID(), call, removed);
-              return removed;
-            })
+        .thenCompose(result -> {
+          if (!result.getLease().getMore()) {
+            return CompletableFuture.completedFuture(call.header(result));
+          }
+          var removed = new CompletableFuture<ResponseHeader>();
+          awaitRemoval(request.getID(), call, removed);
+          return removed;
+        })
         .thenApply(header -> LeaseRevokeResponse.newBuilder().setHeader(header).build());
   }
 
@@ -116,22 +114,21 @@ final class EtcdLeases {
   private static CompletableFuture<LeaseTimeToLiveResponse> timeToLive(
       LeaseTimeToLiveRequest request, EtcdCall call) {
     return call.read(get(request.getID(), request.getKeys()))
-        .thenApply(
-            reply -> {
-              LeaseInfo lease = reply.getLease();
-              // The native reply omits the keys that the caller may not read.
-              require(
-                  !request.getKeys() || lease.getAttachedKeysCount() == lease.getKeys(),
-                  EtcdError.PERMISSION_DENIED);
-              return LeaseTimeToLiveResponse.newBuilder()
-                  .setHeader(call.header(reply))
-                  .setID(request.getID())
-                  // etcd rounds down, and never reports a lease's full TTL.
-                  .setTTL(lease.getFound() ? (lease.getRemainingMs() - 1) / 1000 : -1)
-                  .setGrantedTTL(lease.getTtlMs() / 1000)
-                  .addAllKeys(lease.getAttachedKeysList())
-                  .build();
-            });
+        .thenApply(reply -> {
+          LeaseInfo lease = reply.getLease();
+          // The native reply omits the keys that the caller may not read.
+          require(
+              !request.getKeys() || lease.getAttachedKeysCount() == lease.getKeys(),
+              EtcdError.PERMISSION_DENIED);
+          return LeaseTimeToLiveResponse.newBuilder()
+              .setHeader(call.header(reply))
+              .setID(request.getID())
+              // etcd rounds down, and never reports a lease's full TTL.
+              .setTTL(lease.getFound() ? (lease.getRemainingMs() - 1) / 1000 : -1)
+              .setGrantedTTL(lease.getTtlMs() / 1000)
+              .addAllKeys(lease.getAttachedKeysList())
+              .build();
+        });
   }
 
   /** Lists the leases in the order of their expiry. */
@@ -145,14 +142,13 @@ final class EtcdLeases {
               memory.grow(LISTED_LEASE_BYTES * page.size());
               leases.addAll(page);
             })
-        .thenApply(
-            last -> {
-              var response = LeaseLeasesResponse.newBuilder().setHeader(call.header(last));
-              leases.sort(Comparator.comparingLong(LeaseInfo::getRemainingMs));
-              leases.forEach(
-                  lease -> response.addLeases(LeaseStatus.newBuilder().setID(lease.getLeaseId())));
-              return response.build();
-            })
+        .thenApply(last -> {
+          var response = LeaseLeasesResponse.newBuilder().setHeader(call.header(last));
+          leases.sort(Comparator.comparingLong(LeaseInfo::getRemainingMs));
+          leases.forEach(
+              lease -> response.addLeases(LeaseStatus.newBuilder().setID(lease.getLeaseId())));
+          return response.build();
+        })
         .whenComplete((_, _) -> memory.close());
   }
 
@@ -160,14 +156,13 @@ final class EtcdLeases {
       long from, EtcdCall call, Consumer<List<LeaseInfo>> pages) {
     var list = ReadRequest.newBuilder().setLeaseList(LeaseList.newBuilder().setPage(from));
     return call.read(list.build())
-        .thenCompose(
-            reply -> {
-              pages.accept(reply.getLeases().getLeasesList());
-              long next = reply.getLeases().getNextPage();
-              return next == 0
-                  ? CompletableFuture.completedFuture(reply)
-                  : readPages(next, call, pages);
-            });
+        .thenCompose(reply -> {
+          pages.accept(reply.getLeases().getLeasesList());
+          long next = reply.getLeases().getNextPage();
+          return next == 0
+              ? CompletableFuture.completedFuture(reply)
+              : readPages(next, call, pages);
+        });
   }
 
   /** Renews leases concurrently, so that they share log entries, and replies in request order. */
@@ -198,13 +193,12 @@ final class EtcdLeases {
           Operation.newBuilder().setLeaseKeepAlive(LeaseKeepAlive.newBuilder().setLeaseId(id));
       return call.writeIdempotent(renewal.build())
           .exceptionally(KeepAlives::emptyIfNotFound)
-          .thenApply(
-              result ->
-                  LeaseKeepAliveResponse.newBuilder()
-                      .setHeader(call.header(result))
-                      .setID(id)
-                      .setTTL(result.getLease().getTtlMs() / 1000)
-                      .build());
+          .thenApply(result ->
+              LeaseKeepAliveResponse.newBuilder()
+                  .setHeader(call.header(result))
+                  .setID(id)
+                  .setTTL(result.getLease().getTtlMs() / 1000)
+                  .build());
     }
 
     private static OperationResult emptyIfNotFound(Throwable failure) {

@@ -61,28 +61,26 @@ final class EtcdLocks {
 
   private CompletableFuture<LockResponse> lock(LockRequest request, EtcdCall call) {
     return acquire(request, request.getName(), request.getLease(), null, call)
-        .thenApply(
-            owner ->
-                LockResponse.newBuilder()
-                    .setHeader(call.header(owner.wonRevision()))
-                    .setKey(owner.record().getKey())
-                    .build());
+        .thenApply(owner ->
+            LockResponse.newBuilder()
+                .setHeader(call.header(owner.wonRevision()))
+                .setKey(owner.record().getKey())
+                .build());
   }
 
   private CompletableFuture<CampaignResponse> campaign(CampaignRequest request, EtcdCall call) {
     return acquire(request, request.getName(), request.getLease(), request.getValue(), call)
-        .thenApply(
-            owner -> {
-              var response =
-                  CampaignResponse.newBuilder().setHeader(call.header(owner.joinedRevision()));
-              response
-                  .getLeaderBuilder()
-                  .setName(request.getName())
-                  .setKey(owner.record().getKey())
-                  .setRev(owner.record().getCreateRevision())
-                  .setLease(owner.record().getLeaseId());
-              return response.build();
-            });
+        .thenApply(owner -> {
+          var response =
+              CampaignResponse.newBuilder().setHeader(call.header(owner.joinedRevision()));
+          response
+              .getLeaderBuilder()
+              .setName(request.getName())
+              .setKey(owner.record().getKey())
+              .setRev(owner.record().getCreateRevision())
+              .setLease(owner.record().getLeaseId());
+          return response.build();
+        });
   }
 
   private CompletableFuture<Contender.Ownership> acquire(
@@ -110,11 +108,10 @@ final class EtcdLocks {
             id ->
                 call.write(
                     ifLeader(leader, Contender.put(leader.getKey(), request.getValue(), id))))
-        .thenApply(
-            result -> {
-              require(result.getTransaction().getSucceeded(), "election: not leader");
-              return ProclaimResponse.newBuilder().setHeader(call.header(result)).build();
-            });
+        .thenApply(result -> {
+          require(result.getTransaction().getSucceeded(), "election: not leader");
+          return ProclaimResponse.newBuilder().setHeader(call.header(result)).build();
+        });
   }
 
   private static CompletableFuture<ResignResponse> resign(ResignRequest request, EtcdCall call) {
@@ -126,14 +123,13 @@ final class EtcdLocks {
   private static CompletableFuture<LeaderResponse> leader(LeaderRequest request, EtcdCall call) {
     var read = ReadRequest.newBuilder().setGetRange(Contender.oldest(request.getName()));
     return call.read(read.build())
-        .thenApply(
-            reply -> {
-              require(reply.getGetRange().getKvsCount() > 0, "election: no leader");
-              return LeaderResponse.newBuilder()
-                  .setHeader(call.header(reply))
-                  .setKv(KvResponses.keyValue(reply.getGetRange().getKvs(0)))
-                  .build();
-            });
+        .thenApply(reply -> {
+          require(reply.getGetRange().getKvsCount() > 0, "election: no leader");
+          return LeaderResponse.newBuilder()
+              .setHeader(call.header(reply))
+              .setKv(KvResponses.keyValue(reply.getGetRange().getKvs(0)))
+              .build();
+        });
   }
 
   private static Operation ifLeader(LeaderKey leader, Operation step) {
@@ -147,12 +143,10 @@ final class EtcdLocks {
             ? action.apply(lease)
             : EtcdLeases.grant(DEFAULT_LEASE, call)
                 .thenCompose(granted -> action.apply(granted.getID()));
-    return result.exceptionallyCompose(
-        failure -> {
-          require(
-              !EtcdError.hasCode(failure, ErrorCode.NOT_FOUND), EtcdError.LEASE_NOT_FOUND.text());
-          return CompletableFuture.failedFuture(failure);
-        });
+    return result.exceptionallyCompose(failure -> {
+      require(!EtcdError.hasCode(failure, ErrorCode.NOT_FOUND), EtcdError.LEASE_NOT_FOUND.text());
+      return CompletableFuture.failedFuture(failure);
+    });
   }
 
   private static LeaderKey checkLeader(boolean present, LeaderKey leader) {

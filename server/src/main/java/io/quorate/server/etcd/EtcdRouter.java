@@ -43,11 +43,10 @@ final class EtcdRouter implements RpcService {
 
   EtcdRouter(BiConsumer<Endpoint, RpcCall> server) {
     this.server = server;
-    EtcdProtocol.METHODS.forEach(
-        (name, method) -> {
-          var refusal = RpcMethod.refusing(EtcdProtocol.refusal(name));
-          EtcdProtocol.addresses(method).forEach(address -> methods.put(address, refusal));
-        });
+    EtcdProtocol.METHODS.forEach((name, method) -> {
+      var refusal = RpcMethod.refusing(EtcdProtocol.refusal(name));
+      EtcdProtocol.addresses(method).forEach(address -> methods.put(address, refusal));
+    });
   }
 
   @Override

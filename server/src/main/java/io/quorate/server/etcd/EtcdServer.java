@@ -128,12 +128,11 @@ public final class EtcdServer {
       endLongCalls(e);
     }
     if (leaderless.compareTo(STREAM_GRACE) >= 0) {
-      longCalls.forEach(
-          (call, requiresLeader) -> {
-            if (requiresLeader) {
-              call.fail(EtcdError.NO_LEADER.exception());
-            }
-          });
+      longCalls.forEach((call, requiresLeader) -> {
+        if (requiresLeader) {
+          call.fail(EtcdError.NO_LEADER.exception());
+        }
+      });
     }
   }
 
@@ -183,11 +182,10 @@ public final class EtcdServer {
         }
         Ticket postponed = admission.admit(POSTPONED, caller, _ -> {});
         call.after(ADMISSION_RETRY_MS)
-            .execute(
-                () -> {
-                  postponed.close();
-                  admit(endpoint, call, caller, deadline);
-                });
+            .execute(() -> {
+              postponed.close();
+              admit(endpoint, call, caller, deadline);
+            });
         return;
       }
       start(endpoint, call, current);

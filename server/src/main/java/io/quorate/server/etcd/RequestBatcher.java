@@ -65,11 +65,10 @@ final class RequestBatcher<Q, R> {
       // A batch rejects the gets that exceed its size limit, and etcd's clients would not retry
       // them.
       return gets.add(request, request.getOptions().getConsistency(), context)
-          .exceptionallyCompose(
-              failure ->
-                  EtcdError.hasCode(failure, ErrorCode.OVERLOADED)
-                      ? reads.read(request, context)
-                      : CompletableFuture.failedFuture(failure));
+          .exceptionallyCompose(failure ->
+              EtcdError.hasCode(failure, ErrorCode.OVERLOADED)
+                  ? reads.read(request, context)
+                  : CompletableFuture.failedFuture(failure));
     };
   }
 
@@ -121,11 +120,8 @@ final class RequestBatcher<Q, R> {
       var _ =
           replies
               .get(i)
-              .handle(
-                  (reply, failure) ->
-                      failure == null
-                          ? result.complete(reply)
-                          : result.completeExceptionally(failure));
+              .handle((reply, failure) ->
+                  failure == null ? result.complete(reply) : result.completeExceptionally(failure));
     }
     AsyncCalls.whenDone(
         CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new)),

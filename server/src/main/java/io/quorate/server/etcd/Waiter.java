@@ -60,11 +60,10 @@ final class Waiter {
   <T> CompletableFuture<T> start(Message request, Supplier<T> task) {
     memory.grow(BYTES + 3L * request.getSerializedSize());
     return CompletableFuture.supplyAsync(task, AsyncCalls.VIRTUAL_THREADS)
-        .whenComplete(
-            (_, _) -> {
-              slot.close();
-              memory.close();
-            });
+        .whenComplete((_, _) -> {
+          slot.close();
+          memory.close();
+        });
   }
 
   /** Counts the request as waiting, or throws if its client or this node has too many of those. */

@@ -155,11 +155,10 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
     long start = request.getStartRevision() == 0 ? nextRevision : request.getStartRevision();
     return call.watch(toNative(request, start))
         // A watch of a future revision starts now, and skips the earlier events.
-        .exceptionallyCompose(
-            cause ->
-                EtcdError.hasCode(cause, ErrorCode.FUTURE_REVISION)
-                    ? call.watch(toNative(request, nextRevision))
-                    : CompletableFuture.failedFuture(cause))
+        .exceptionallyCompose(cause ->
+            EtcdError.hasCode(cause, ErrorCode.FUTURE_REVISION)
+                ? call.watch(toNative(request, nextRevision))
+                : CompletableFuture.failedFuture(cause))
         .thenAcceptAsync(stream -> established(request, start, stream), call.executor())
         .exceptionallyComposeAsync(
             cause -> {
@@ -185,11 +184,10 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
       throw resumable(cause);
     }
     return refresh()
-        .thenCompose(
-            _ ->
-                revision >= nextRevision
-                    ? create(request, revision + 1, attempt + 1)
-                    : CompletableFuture.failedFuture(cause));
+        .thenCompose(_ ->
+            revision >= nextRevision
+                ? create(request, revision + 1, attempt + 1)
+                : CompletableFuture.failedFuture(cause));
   }
 
   private void established(WatchCreateRequest request, long start, WatchStream stream) {
@@ -342,13 +340,12 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
     if (isCompacted(cause)) {
       // The watch holds back progress replies until the client has been notified.
       var _ =
-          afterRefresh(
-              () -> {
-                if (watch.equals(watches.get(watch.id))) {
-                  remove(watch.id);
-                  compacted(watch.id, Math.max(watch.start, watch.delivered() + 1));
-                }
-              });
+          afterRefresh(() -> {
+            if (watch.equals(watches.get(watch.id))) {
+              remove(watch.id);
+              compacted(watch.id, Math.max(watch.start, watch.delivered() + 1));
+            }
+          });
     } else if (EtcdError.hasCode(cause, ErrorCode.PERMISSION_DENIED)) {
       remove(watch.id);
       responses.add(

@@ -41,12 +41,10 @@ record AdminService(List<AdminCall<?, ?>> calls, AdminServices node, UnaryReplie
       AdminCall<Q, A> call) {
     return ServerMethodDefinition.create(
         call.method(),
-        ServerCalls.asyncUnaryCall(
-            (request, reply) -> {
-              var context =
-                  new RequestContext(deadline(call.timeout()), CallerInterceptor.caller());
-              replies.send(reply, () -> completedFuture(call.run(node, request, context)));
-            }));
+        ServerCalls.asyncUnaryCall((request, reply) -> {
+          var context = new RequestContext(deadline(call.timeout()), CallerInterceptor.caller());
+          replies.send(reply, () -> completedFuture(call.run(node, request, context)));
+        }));
   }
 
   /**

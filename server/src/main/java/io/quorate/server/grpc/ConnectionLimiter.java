@@ -153,12 +153,11 @@ final class ConnectionLimiter implements ProtocolNegotiator {
           context
               .channel()
               .closeFuture()
-              .addListener(
-                  _ -> {
-                    stopWaiting();
-                    connection.onClosed();
-                    onClosed(close);
-                  });
+              .addListener(_ -> {
+                stopWaiting();
+                connection.onClosed();
+                onClosed(close);
+              });
     }
 
     @Override
@@ -205,15 +204,14 @@ final class ConnectionLimiter implements ProtocolNegotiator {
       SslHandler tls = context.pipeline().get(SslHandler.class);
       var _ =
           tls.handshakeFuture()
-              .addListener(
-                  handshake -> {
-                    if (handshake.isSuccess()) {
-                      stopWaiting();
-                      connection.onHandshakeSucceeded(tls.engine().getSession());
-                    } else {
-                      connection.onHandshakeFailed(handshake.cause());
-                    }
-                  });
+              .addListener(handshake -> {
+                if (handshake.isSuccess()) {
+                  stopWaiting();
+                  connection.onHandshakeSucceeded(tls.engine().getSession());
+                } else {
+                  connection.onHandshakeFailed(handshake.cause());
+                }
+              });
     }
 
     private void handOver(ChannelHandlerContext context, ByteBuf data) {

@@ -411,10 +411,8 @@ final class KvStream implements StreamObserver<ByteString> {
       pendingGets.add(admitted);
     } else {
       AsyncCalls.whenDone(
-          AsyncCalls.call(
-              () ->
-                  reads.read(
-                      request.getRead(), requestContext(List.of(admitted), admitted.memory()))),
+          AsyncCalls.call(() ->
+              reads.read(request.getRead(), requestContext(List.of(admitted), admitted.memory()))),
           (reply, failure) -> finishRead(admitted, reply, failure));
     }
   }

@@ -163,11 +163,10 @@ final class ServiceRegistry extends HandlerRegistry {
   /** Rejects the snapshot downloads of mirrors, which are suspended along with LogShipping. */
   private <Q, R> ServerMethodDefinition<Q, R> rejectingMirrors(
       ServerMethodDefinition<Q, R> method) {
-    return method.withServerCallHandler(
-        (call, headers) ->
-            Kind.of(headers) == Kind.MIRROR
-                ? reject(call)
-                : method.getServerCallHandler().startCall(call, headers));
+    return method.withServerCallHandler((call, headers) ->
+        Kind.of(headers) == Kind.MIRROR
+            ? reject(call)
+            : method.getServerCallHandler().startCall(call, headers));
   }
 
   private <Q> ServerCall.Listener<Q> reject(ServerCall<Q, ?> call) {

@@ -222,17 +222,16 @@ public final class SnapshotService implements BindableService, Closeable {
   private void run(Kind kind, StreamObserver<?> reply, Call call) {
     try {
       Objects.requireNonNull(executors.get(kind))
-          .execute(
-              () -> {
-                try {
-                  call.run();
-                } catch (InterruptedException e) {
-                  reply.onError(
-                      SnapshotRpcErrorCodec.toWire(RequestException.unavailable("shutting down")));
-                } catch (IOException | RuntimeException e) {
-                  reply.onError(SnapshotRpcErrorCodec.toWire(e));
-                }
-              });
+          .execute(() -> {
+            try {
+              call.run();
+            } catch (InterruptedException e) {
+              reply.onError(
+                  SnapshotRpcErrorCodec.toWire(RequestException.unavailable("shutting down")));
+            } catch (IOException | RuntimeException e) {
+              reply.onError(SnapshotRpcErrorCodec.toWire(e));
+            }
+          });
     } catch (RejectedExecutionException e) {
       reply.onError(
           SnapshotRpcErrorCodec.toWire(

@@ -55,11 +55,10 @@ public record WatchService(WatchApi watches, GrpcErrorMapper errors) implements 
     @Override
     public CompletableFuture<?> receive(WatchRequest request) {
       opening = watches.watch(request, call.context(request.getOptions().getTimeoutMs()));
-      return opening.thenAccept(
-          opened -> {
-            opened.onAvailable(call::wake);
-            stream = opened;
-          });
+      return opening.thenAccept(opened -> {
+        opened.onAvailable(call::wake);
+        stream = opened;
+      });
     }
 
     @Override

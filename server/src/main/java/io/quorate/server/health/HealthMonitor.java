@@ -303,13 +303,11 @@ public final class HealthMonitor implements AutoCloseable {
 
   private static List<HealthFault> difference(List<HealthFault> faults, List<HealthFault> except) {
     return faults.stream()
-        .filter(
-            fault ->
-                except.stream()
-                    .noneMatch(
-                        other ->
-                            other.getKind().equals(fault.getKind())
-                                && other.getPeerId().equals(fault.getPeerId())))
+        .filter(fault ->
+            except.stream()
+                .noneMatch(other ->
+                    other.getKind().equals(fault.getKind())
+                        && other.getPeerId().equals(fault.getPeerId())))
         .toList();
   }
 
@@ -323,11 +321,10 @@ public final class HealthMonitor implements AutoCloseable {
         watchdog
             .stuckReason()
             .or(() -> Optional.of("another leader has been elected").filter(_ -> superseded))
-            .or(
-                () ->
-                    disk.fault()
-                        .filter(_ -> !disk.acceptsWrites() && !isReplaceable)
-                        .map(HealthFault::getReason));
+            .or(() ->
+                disk.fault()
+                    .filter(_ -> !disk.acceptsWrites() && !isReplaceable)
+                    .map(HealthFault::getReason));
     if (reason.isPresent() != fenced) {
       fenced = reason.isPresent();
       reason.ifPresentOrElse(replicator::fence, replicator::unfence);

@@ -97,13 +97,12 @@ public record MemberHealth(
     String leader = replicator.leadership().leader();
     Optional<String> local =
         notReadyReason()
-            .or(
-                () ->
-                    monitor.faults().stream()
-                        .filter(it -> FaultKind.of(it) == FaultKind.PEER_LINK)
-                        .filter(it -> it.getPeerId().equals(leader))
-                        .map(HealthFault::getReason)
-                        .findFirst());
+            .or(() ->
+                monitor.faults().stream()
+                    .filter(it -> FaultKind.of(it) == FaultKind.PEER_LINK)
+                    .filter(it -> it.getPeerId().equals(leader))
+                    .map(HealthFault::getReason)
+                    .findFirst());
     if (local.isPresent()) {
       return local;
     }

@@ -212,21 +212,19 @@ public final class PeerLinks {
 
   /** Returns this node and the members with which probes have recently passed both ways. */
   Set<String> connected(long nowNanos) {
-    return matching(
-        link ->
-            link.incomingSilence.compareTo(INTERVAL.multipliedBy(3).dividedBy(2)) <= 0
-                && link.small.overdue(nowNanos).compareTo(INTERVAL) <= 0
-                && link.large.overdue(nowNanos).compareTo(INTERVAL) <= 0);
+    return matching(link ->
+        link.incomingSilence.compareTo(INTERVAL.multipliedBy(3).dividedBy(2)) <= 0
+            && link.small.overdue(nowNanos).compareTo(INTERVAL) <= 0
+            && link.large.overdue(nowNanos).compareTo(INTERVAL) <= 0);
   }
 
   private Set<String> matching(Predicate<Link> condition) {
     Set<String> members = new HashSet<>(Set.of(consensus.self()));
-    links.forEach(
-        (peer, link) -> {
-          if (condition.test(link)) {
-            members.add(peer);
-          }
-        });
+    links.forEach((peer, link) -> {
+      if (condition.test(link)) {
+        members.add(peer);
+      }
+    });
     return members;
   }
 }

@@ -38,13 +38,12 @@ final class ChunkWriter implements Content.Sink {
     response.getHeaders().put(HttpHeader.TRANSFER_ENCODING, "chunked");
     var writer = new ChunkWriter(response);
     // Jetty times out only its own writes.
-    request.addIdleTimeoutListener(
-        timeout -> {
-          if (writer.writing) {
-            writer.client.close(timeout);
-          }
-          return false;
-        });
+    request.addIdleTimeoutListener(timeout -> {
+      if (writer.writing) {
+        writer.client.close(timeout);
+      }
+      return false;
+    });
     return writer;
   }
 

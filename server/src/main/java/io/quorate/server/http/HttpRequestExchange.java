@@ -118,9 +118,8 @@ final class HttpRequestExchange {
     Router.Match match;
     try {
       if (ConsoleFiles.owns(path)) {
-        respondInPool(
-            () ->
-                CompletableFuture.completedFuture(console.get(method, path, request.getHeaders())));
+        respondInPool(() ->
+            CompletableFuture.completedFuture(console.get(method, path, request.getHeaders())));
         return;
       }
       Map<String, String> document = extension.document(path);
@@ -196,16 +195,15 @@ final class HttpRequestExchange {
       Request.addCompletionListener(request, _ -> ticket.close());
     }
     return AsyncCalls.call(() -> dispatch(route, match.layout(), match.parameters(), ticket))
-        .whenComplete(
-            (_, failure) -> {
-              // The client may send its next request as soon as it has the response.
-              if (!streams) {
-                ticket.close();
-              }
-              if (!handled) {
-                ticket.countIfLimited(failure);
-              }
-            })
+        .whenComplete((_, failure) -> {
+          // The client may send its next request as soon as it has the response.
+          if (!streams) {
+            ticket.close();
+          }
+          if (!handled) {
+            ticket.countIfLimited(failure);
+          }
+        })
         .exceptionallyCompose(failure -> redirectOrFail(route, failure));
   }
 
@@ -230,17 +228,14 @@ final class HttpRequestExchange {
     String target = request.getHttpURI().getPathQuery();
     return redirects
         .targetFor(failure)
-        .thenApply(
-            leader -> {
-              if (leader.isEmpty()) {
-                return errors.toReply(failure);
-              }
-              String url = scheme + leader.get();
-              HttpReply error = errors.toReplyWithLeader(failure, url);
-              return route.kind() == Route.Kind.UNVERSIONED
-                  ? error
-                  : error.redirectTo(url + target);
-            });
+        .thenApply(leader -> {
+          if (leader.isEmpty()) {
+            return errors.toReply(failure);
+          }
+          String url = scheme + leader.get();
+          HttpReply error = errors.toReplyWithLeader(failure, url);
+          return route.kind() == Route.Kind.UNVERSIONED ? error : error.redirectTo(url + target);
+        });
   }
 
   private <Q> CompletableFuture<HttpReply> dispatch(
@@ -253,12 +248,11 @@ final class HttpRequestExchange {
     return (hasContent()
             ? readBody(route, layout, ticket)
             : CompletableFuture.completedFuture(NO_FIELDS))
-        .thenCompose(
-            body -> {
-              memory.grow(BODY_COPIES * body.length);
-              memory.grow(ApiJson.heapBytes(body));
-              return call(route, decoder, body, ticket);
-            });
+        .thenCompose(body -> {
+          memory.grow(BODY_COPIES * body.length);
+          memory.grow(ApiJson.heapBytes(body));
+          return call(route, decoder, body, ticket);
+        });
   }
 
   private <Q> CompletableFuture<HttpReply> call(
@@ -310,15 +304,12 @@ final class HttpRequestExchange {
               caller,
               call.ticket().type().action(),
               AuditParameters.sanitize(ApiJson.toTree(fields)),
-              result.exceptionally(
-                  failure -> {
-                    throw ExceptionCauses.of(failure) instanceof HttpException rejected
-                        ? RequestException.of(
-                            rejected.code(),
-                            Outcome.NOT_APPLIED,
-                            String.valueOf(rejected.getMessage()))
-                        : new CompletionException(failure);
-                  }));
+              result.exceptionally(failure -> {
+                throw ExceptionCauses.of(failure) instanceof HttpException rejected
+                    ? RequestException.of(
+                        rejected.code(), Outcome.NOT_APPLIED, String.valueOf(rejected.getMessage()))
+                    : new CompletionException(failure);
+              }));
     }
     return result;
   }
@@ -371,14 +362,13 @@ final class HttpRequestExchange {
     // Some clients send a request without a body as an empty chunked one.
     return !layout.hasBody() || request.getLength() > 0
         ? body
-        : body.thenApply(
-            bytes -> {
-              if (bytes.length == 0) {
-                return NO_FIELDS;
-              }
-              requireJson();
-              return bytes;
-            });
+        : body.thenApply(bytes -> {
+          if (bytes.length == 0) {
+            return NO_FIELDS;
+          }
+          requireJson();
+          return bytes;
+        });
   }
 
   /** Starts to read the body, which must not exceed {@code maxBytes} or the configured limit. */
@@ -414,11 +404,10 @@ final class HttpRequestExchange {
     var consumed = new CompletableFuture<Void>();
     Content.Source.consumeAll(
         request,
-        Callback.from(
-            () -> {
-              consumed.complete(null);
-              send(reply);
-            }));
+        Callback.from(() -> {
+          consumed.complete(null);
+          send(reply);
+        }));
     failRequestUnlessDone(consumed);
   }
 

@@ -231,11 +231,10 @@ public final class HttpServer implements AutoCloseable {
                 reply.apply(
                     failureReason
                         .apply(request)
-                        .map(
-                            reason ->
-                                authorizer.maySeeProbeReason(context.caller())
-                                    ? reason
-                                    : "authenticate to see the reason"))));
+                        .map(reason ->
+                            authorizer.maySeeProbeReason(context.caller())
+                                ? reason
+                                : "authenticate to see the reason"))));
   }
 
   private CompletableFuture<ReloadResult> reload() {

@@ -62,13 +62,12 @@ final class LeaderRedirects {
     String ownId = admin.self().get().getNodeId();
     return admin
         .status(Deadline.after(STATUS_TIMEOUT))
-        .thenApply(
-            status ->
-                status.getNodesList().stream()
-                    .filter(node -> node.getAddress().equals(leader) && node.getReachable())
-                    .filter(node -> !node.getNodeId().equals(ownId))
-                    .map(NodeStatus::getHttp)
-                    .filter(address -> !address.isEmpty())
-                    .findFirst());
+        .thenApply(status ->
+            status.getNodesList().stream()
+                .filter(node -> node.getAddress().equals(leader) && node.getReachable())
+                .filter(node -> !node.getNodeId().equals(ownId))
+                .map(NodeStatus::getHttp)
+                .filter(address -> !address.isEmpty())
+                .findFirst());
   }
 }

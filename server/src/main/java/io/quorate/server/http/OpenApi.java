@@ -41,11 +41,10 @@ final class OpenApi {
     // The routes under /v1 come first, so that their schemas get the unqualified names.
     routes.stream()
         .sorted(Comparator.comparing(route -> route.kind() == Route.Kind.UNVERSIONED))
-        .forEach(
-            route ->
-                paths
-                    .withObjectProperty(route.path())
-                    .set(route.method().toLowerCase(Locale.ROOT), operation(route)));
+        .forEach(route ->
+            paths
+                .withObjectProperty(route.path())
+                .set(route.method().toLowerCase(Locale.ROOT), operation(route)));
     ObjectNode components = document.putObject("components");
     components.set("schemas", schemas.named());
     components

@@ -47,15 +47,14 @@ public final class OutputCapture extends OutputStream {
     Thread.ofPlatform()
         .daemon()
         .name("quorate-output-" + source)
-        .start(
-            () -> {
-              try (output;
-                  var capture = new OutputCapture(source)) {
-                output.transferTo(capture);
-              } catch (IOException e) {
-                // Killing the process closes the stream, so there is no more output.
-              }
-            });
+        .start(() -> {
+          try (output;
+              var capture = new OutputCapture(source)) {
+            output.transferTo(capture);
+          } catch (IOException e) {
+            // Killing the process closes the stream, so there is no more output.
+          }
+        });
   }
 
   @Override

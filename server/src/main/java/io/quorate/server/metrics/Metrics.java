@@ -306,14 +306,13 @@ public final class Metrics implements AutoCloseable {
             + " disk",
         catchingUp::getAsInt);
     meters.counter("quorate.watch.events", "Events sent to watches", events);
-    errors.forEach(
-        (code, count) ->
-            meters.counter(
-                "quorate.watch.errors",
-                "Watches that this node rejected or ended with an error",
-                count,
-                "code",
-                code));
+    errors.forEach((code, count) ->
+        meters.counter(
+            "quorate.watch.errors",
+            "Watches that this node rejected or ended with an error",
+            count,
+            "code",
+            code));
   }
 
   /**
@@ -330,12 +329,11 @@ public final class Metrics implements AutoCloseable {
         meters.multiGauge(
             "quorate.search.recall.samples",
             "Number of searches that `quorate_search_recall` is based on");
-    meters.beforeScrape(
-        () -> {
-          Map<String, RecallEstimate> now = estimates.get();
-          recall.register(rows(now, RecallEstimate::getValue), true);
-          samples.register(rows(now, RecallEstimate::getSamples), true);
-        });
+    meters.beforeScrape(() -> {
+      Map<String, RecallEstimate> now = estimates.get();
+      recall.register(rows(now, RecallEstimate::getValue), true);
+      samples.register(rows(now, RecallEstimate::getSamples), true);
+    });
   }
 
   private static List<MultiGauge.Row<Number>> rows(
@@ -377,14 +375,13 @@ public final class Metrics implements AutoCloseable {
    * @param denials the numbers of rejected requests, by reason
    */
   public void accessControl(Map<String, LongSupplier> denials, LongSupplier auditRecordsDropped) {
-    denials.forEach(
-        (reason, count) ->
-            meters.counter(
-                "quorate.auth.denials",
-                "Requests rejected for their credentials, permissions or user limits",
-                count,
-                "reason",
-                reason));
+    denials.forEach((reason, count) ->
+        meters.counter(
+            "quorate.auth.denials",
+            "Requests rejected for their credentials, permissions or user limits",
+            count,
+            "reason",
+            reason));
     meters.counter(
         "quorate.audit.dropped",
         "Audit records lost because the audit log could not be written",

@@ -62,16 +62,13 @@ public final class MirrorMetrics {
         meters.multiGauge(
             "quorate.shipping.lag.seconds",
             "Time by which a mirror below this node trails its own upstream");
-    meters.beforeScrape(
-        () ->
-            lag.register(
-                below.get().stream()
-                    .filter(MirrorStatus::hasLagMs)
-                    .map(
-                        it ->
-                            MultiGauge.Row.of(Tags.of("mirror", it.getName()), it.getLagMs() / 1e3))
-                    .toList(),
-                true));
+    meters.beforeScrape(() ->
+        lag.register(
+            below.get().stream()
+                .filter(MirrorStatus::hasLagMs)
+                .map(it -> MultiGauge.Row.of(Tags.of("mirror", it.getName()), it.getLagMs() / 1e3))
+                .toList(),
+            true));
     meters.counter("quorate.shipping.sent.bytes", "Log bytes sent to mirrors", bytesSent);
     meters.gauge(
         "quorate.shipping.connected.mirrors",

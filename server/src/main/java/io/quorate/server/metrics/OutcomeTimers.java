@@ -62,13 +62,11 @@ final class OutcomeTimers {
    */
   <R> CompletableFuture<R> time(
       long start, CompletableFuture<R> result, Function<R, ErrorCode> rejectionCode) {
-    return result.whenComplete(
-        (reply, failure) ->
-            timers
-                .computeIfAbsent(
-                    failure == null ? name(rejectionCode.apply(reply)) : outcome(failure),
-                    this::timer)
-                .record(System.nanoTime() - start, TimeUnit.NANOSECONDS));
+    return result.whenComplete((reply, failure) ->
+        timers
+            .computeIfAbsent(
+                failure == null ? name(rejectionCode.apply(reply)) : outcome(failure), this::timer)
+            .record(System.nanoTime() - start, TimeUnit.NANOSECONDS));
   }
 
   private Timer timer(String outcome) {

@@ -36,18 +36,16 @@ public final class ReplicationMetrics {
         meters.multiGauge(
             "quorate.peer.round.trip.seconds",
             "Minimum of the recent round-trip times to the peer");
-    meters.beforeScrape(
-        () ->
-            seconds.register(
-                replicator.otherMemberIds().stream()
-                    .filter(peer -> roundTrip.apply(peer).isPresent())
-                    .map(
-                        peer ->
-                            MultiGauge.Row.of(
-                                Tags.of("peer", replicator.membership().nameOf(peer)),
-                                roundTrip.apply(peer).orElse(Duration.ZERO).toNanos() / 1e9))
-                    .toList(),
-                true));
+    meters.beforeScrape(() ->
+        seconds.register(
+            replicator.otherMemberIds().stream()
+                .filter(peer -> roundTrip.apply(peer).isPresent())
+                .map(peer ->
+                    MultiGauge.Row.of(
+                        Tags.of("peer", replicator.membership().nameOf(peer)),
+                        roundTrip.apply(peer).orElse(Duration.ZERO).toNanos() / 1e9))
+                .toList(),
+            true));
   }
 
   /**
@@ -88,30 +86,25 @@ public final class ReplicationMetrics {
             "catch.up.seconds", "Estimated time until the replica catches up at its current rate");
     MultiGauge connected =
         replicaGauge("connected", "1 if the replica is connected, syncing or lagging");
-    meters.beforeScrape(
-        () -> {
-          List<ReplicaStatus> now = replicas.get();
-          fill(seconds, now, it -> it.getLagMs() >= 0, it -> it.getLagMs() / 1e3);
-          fill(entries, now, ReplicaStatus::hasLagEntries, ReplicaStatus::getLagEntries);
-          fill(bytes, now, ReplicaStatus::hasLagBytes, ReplicaStatus::getLagBytes);
-          // Scripts for other stores expect to find these two series on every replica.
-          fill(
-              millis,
-              now,
-              _ -> true,
-              it -> it.getLagMs() >= 0 ? (double) it.getLagMs() : Double.NaN);
-          fill(
-              missing,
-              now,
-              _ -> true,
-              it -> it.hasLagOperations() ? (double) it.getLagOperations() : Double.NaN);
-          fill(catchUp, now, it -> it.getCatchUpMs() >= 0, it -> it.getCatchUpMs() / 1e3);
-          fill(
-              connected,
-              now,
-              _ -> true,
-              it -> ReplicaState.of(it.getReplicaState()).isConnected() ? 1 : 0);
-        });
+    meters.beforeScrape(() -> {
+      List<ReplicaStatus> now = replicas.get();
+      fill(seconds, now, it -> it.getLagMs() >= 0, it -> it.getLagMs() / 1e3);
+      fill(entries, now, ReplicaStatus::hasLagEntries, ReplicaStatus::getLagEntries);
+      fill(bytes, now, ReplicaStatus::hasLagBytes, ReplicaStatus::getLagBytes);
+      // Scripts for other stores expect to find these two series on every replica.
+      fill(millis, now, _ -> true, it -> it.getLagMs() >= 0 ? (double) it.getLagMs() : Double.NaN);
+      fill(
+          missing,
+          now,
+          _ -> true,
+          it -> it.hasLagOperations() ? (double) it.getLagOperations() : Double.NaN);
+      fill(catchUp, now, it -> it.getCatchUpMs() >= 0, it -> it.getCatchUpMs() / 1e3);
+      fill(
+          connected,
+          now,
+          _ -> true,
+          it -> ReplicaState.of(it.getReplicaState()).isConnected() ? 1 : 0);
+    });
     meters.counter(
         "quorate.replication.sent.bytes",
         "Log bytes sent to replicas, after compression",
@@ -165,21 +158,18 @@ public final class ReplicationMetrics {
             "quorate.raft.configuration.mismatch",
             "On the leader, 1 if the peer has a different Raft configuration at the same log index;"
                 + " 0 on other nodes");
-    meters.beforeScrape(
-        () -> {
-          var membership = replicator.membership();
-          List<String> differing =
-              mismatches.get().stream().map(it -> membership.nameOf(it.getPeerId())).toList();
-          gauge.register(
-              replicator.otherMemberIds().stream()
-                  .map(membership::nameOf)
-                  .map(
-                      name ->
-                          MultiGauge.Row.of(
-                              Tags.of("peer", name), differing.contains(name) ? 1 : 0))
-                  .toList(),
-              true);
-        });
+    meters.beforeScrape(() -> {
+      var membership = replicator.membership();
+      List<String> differing =
+          mismatches.get().stream().map(it -> membership.nameOf(it.getPeerId())).toList();
+      gauge.register(
+          replicator.otherMemberIds().stream()
+              .map(membership::nameOf)
+              .map(name ->
+                  MultiGauge.Row.of(Tags.of("peer", name), differing.contains(name) ? 1 : 0))
+              .toList(),
+          true);
+    });
   }
 
   public void heartbeats(LongSupplier sent) {

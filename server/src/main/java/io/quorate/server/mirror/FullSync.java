@@ -130,10 +130,9 @@ final class FullSync implements AutoCloseable {
           context
               .rollbacks()
               .addApplied(view, commonIndex, TermHistory.epochOf(leaderTerm))
-              .map(
-                  it ->
-                      "their effects on %d keys and %d documents are saved as rollback %s"
-                          .formatted(it.getKeys(), it.getDocuments(), it.getName()))
+              .map(it ->
+                  "their effects on %d keys and %d documents are saved as rollback %s"
+                      .formatted(it.getKeys(), it.getDocuments(), it.getName()))
               .orElse("they changed no keys or documents"));
     } catch (IOException | StorageException e) {
       LOG.warn("cannot save the discarded log entries from {} to {}", commonIndex + 1, last, e);

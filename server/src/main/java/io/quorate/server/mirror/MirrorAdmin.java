@@ -78,12 +78,11 @@ final class MirrorAdmin implements AdminServices {
     return source
         .clusterStatus(deadline)
         .thenApply(ClusterStatus::toBuilder)
-        .exceptionally(
-            failure ->
-                reporter.ownView(
-                    ExceptionCauses.of(failure) instanceof RequestException e
-                        ? e.error().getMessage()
-                        : String.valueOf(failure)))
+        .exceptionally(failure ->
+            reporter.ownView(
+                ExceptionCauses.of(failure) instanceof RequestException e
+                    ? e.error().getMessage()
+                    : String.valueOf(failure)))
         .thenApply(reporter::withOwnMirrors);
   }
 

@@ -136,13 +136,12 @@ public final class MirrorNode extends AbstractNode {
   /** Runs a callback once this mirror has been promoted. It must not block. */
   void onPromoted(Runnable callback) {
     var _ =
-        promoter.committed.thenAccept(
-            groupId -> {
-              // A client that connects now must not bind itself to the original cluster.
-              servers.suspend();
-              servers.setIdentity(groupId, 1);
-              callback.run();
-            });
+        promoter.committed.thenAccept(groupId -> {
+          // A client that connects now must not bind itself to the original cluster.
+          servers.suspend();
+          servers.setIdentity(groupId, 1);
+          callback.run();
+        });
   }
 
   @Override
@@ -241,11 +240,10 @@ public final class MirrorNode extends AbstractNode {
       api = new KvApi(api.writes(), new MirrorReads.EventualByDefault(api.reads()), api.watches());
     }
     servers.serveClients(api, reporter, _ -> 0);
-    resources.add(
-        () -> {
-          watches.close();
-          servers.drain();
-        });
+    resources.add(() -> {
+      watches.close();
+      servers.drain();
+    });
   }
 
   private CompletableFuture<WatchStream> watch(WatchRequest request, RequestContext context) {

@@ -79,17 +79,16 @@ final class MirrorReads implements ReadApi {
       long generation,
       RequestContext context,
       Supplier<CompletableFuture<T>> read) {
-    return attempt.exceptionallyCompose(
-        failure -> {
-          CompletableFuture<Void> switching = state.switching();
-          boolean overlapped = !switching.isDone() || state.local().generation() != generation;
-          return overlapped
-                  && !context.deadline().isPast()
-                  && ExceptionCauses.of(failure) instanceof RequestException e
-                  && e.error().getCode() == ErrorCode.UNAVAILABLE
-              ? switching.thenComposeAsync(_ -> serve(context, read), AsyncCalls.VIRTUAL_THREADS)
-              : attempt;
-        });
+    return attempt.exceptionallyCompose(failure -> {
+      CompletableFuture<Void> switching = state.switching();
+      boolean overlapped = !switching.isDone() || state.local().generation() != generation;
+      return overlapped
+              && !context.deadline().isPast()
+              && ExceptionCauses.of(failure) instanceof RequestException e
+              && e.error().getCode() == ErrorCode.UNAVAILABLE
+          ? switching.thenComposeAsync(_ -> serve(context, read), AsyncCalls.VIRTUAL_THREADS)
+          : attempt;
+    });
   }
 
   /** Connects the read path to a mirror's data and to the source of its read indexes. */

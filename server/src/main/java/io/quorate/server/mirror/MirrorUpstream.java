@@ -85,14 +85,13 @@ record MirrorUpstream(
     ConfirmedReadIndex latest = context.state().confirmation();
     return source
         .clusterStatus(deadline)
-        .thenApply(
-            status -> {
-              if (!status.getLeader().isEmpty()
-                  && (latest == null || latest.ageMs(System.nanoTime()) > RECENT_MS)) {
-                throw RequestException.unavailable(
-                    context.config().nodeName() + " has not caught up with the leader");
-              }
-              return status;
-            });
+        .thenApply(status -> {
+          if (!status.getLeader().isEmpty()
+              && (latest == null || latest.ageMs(System.nanoTime()) > RECENT_MS)) {
+            throw RequestException.unavailable(
+                context.config().nodeName() + " has not caught up with the leader");
+          }
+          return status;
+        });
   }
 }

@@ -41,10 +41,9 @@ final class RepositorySource implements MirrorSource {
   private final Thread thread = NodeThreads.platform().name("quorate-reload").unstarted(this::run);
 
   private final RequestCoalescer<ReloadResult> reloads =
-      new RequestCoalescer<>(
-          () ->
-              CompletableFuture.supplyAsync(
-                  this::reload, task -> NodeThreads.platform().name("quorate-reload").start(task)));
+      new RequestCoalescer<>(() ->
+          CompletableFuture.supplyAsync(
+              this::reload, task -> NodeThreads.platform().name("quorate-reload").start(task)));
 
   /** Why the last reload failed or skipped the newest copy, or an empty string. */
   private volatile String problem = "";

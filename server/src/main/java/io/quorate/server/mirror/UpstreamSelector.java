@@ -160,13 +160,12 @@ final class UpstreamSelector {
     String groupId = context.state().groupId();
     return client
         .status(address, PROBE_TIMEOUT)
-        .thenApply(
-            status ->
-                status.getGroupId().equals(groupId)
-                    && !status.getLeader().isEmpty()
-                    && status.getNodesList().stream()
-                        .filter(node -> node.getId().equals(status.getReportedBy()))
-                        .allMatch(node -> isWorthTrying(node, stale)))
+        .thenApply(status ->
+            status.getGroupId().equals(groupId)
+                && !status.getLeader().isEmpty()
+                && status.getNodesList().stream()
+                    .filter(node -> node.getId().equals(status.getReportedBy()))
+                    .allMatch(node -> isWorthTrying(node, stale)))
         .exceptionally(_ -> false);
   }
 

@@ -406,15 +406,14 @@ final class UpstreamSource implements MirrorSource {
     Duration left = deadline.remaining().multipliedBy(4).dividedBy(5);
     return client
         .status(current.address(), Collections.min(List.of(left, MAX_STATUS_TIMEOUT)))
-        .exceptionally(
-            failure -> {
-              throw RequestException.unavailable(
-                  "mirror %s received no status from %s: %s"
-                      .formatted(
-                          context.config().nodeName(),
-                          current.address(),
-                          ExceptionCauses.of(failure).getMessage()));
-            });
+        .exceptionally(failure -> {
+          throw RequestException.unavailable(
+              "mirror %s received no status from %s: %s"
+                  .formatted(
+                      context.config().nodeName(),
+                      current.address(),
+                      ExceptionCauses.of(failure).getMessage()));
+        });
   }
 
   @Override

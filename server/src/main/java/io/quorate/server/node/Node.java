@@ -187,18 +187,16 @@ public final class Node extends AbstractNode {
             NodeThreads.platform().name("quorate-startup").factory())) {
       RaftSettings settings = RaftSettingsFactory.config(config, directory.groups());
       Future<RaftServerHost> host =
-          threads.submit(
-              () ->
-                  ratisResources.add(
-                      new RaftServerHost(
-                          directory.nodeId(), settings, peers, process.files(), config)));
+          threads.submit(() ->
+              ratisResources.add(
+                  new RaftServerHost(
+                      directory.nodeId(), settings, peers, process.files(), config)));
       Future<?> libraries =
-          threads.submit(
-              () -> {
-                StateMachineRecovery.loadLibrary(directory);
-                // Ratis registers each group there.
-                return ManagementFactory.getPlatformMBeanServer();
-              });
+          threads.submit(() -> {
+            StateMachineRecovery.loadLibrary(directory);
+            // Ratis registers each group there.
+            return ManagementFactory.getPlatformMBeanServer();
+          });
       group = findGroup();
       libraries.get();
       ratis = host.get();
@@ -393,10 +391,9 @@ public final class Node extends AbstractNode {
     }
     serving
         .group()
-        .ifPresent(
-            running -> {
-              running.transferLeadership(config.get(ElectionSettings.TRANSFER_TIMEOUT));
-              servers.grpc.setServing(false);
-            });
+        .ifPresent(running -> {
+          running.transferLeadership(config.get(ElectionSettings.TRANSFER_TIMEOUT));
+          servers.grpc.setServing(false);
+        });
   }
 }

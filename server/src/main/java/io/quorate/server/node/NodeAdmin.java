@@ -290,11 +290,10 @@ final class NodeAdmin implements AdminServices.Member {
     try {
       return MirrorPromotionFile.read(directory.directory())
           .filter(promotion -> promotion.getGroupId().equals(groupId))
-          .orElseThrow(
-              () ->
-                  RequestException.refused(
-                      "%s is a member of the cluster, not a mirror; to make it the leader, use `quorate leader step-down --to NODE`, or `quorate recover quorum` if the quorum is lost"
-                          .formatted(profile.name())));
+          .orElseThrow(() ->
+              RequestException.refused(
+                  "%s is a member of the cluster, not a mirror; to make it the leader, use `quorate leader step-down --to NODE`, or `quorate recover quorum` if the quorum is lost"
+                      .formatted(profile.name())));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

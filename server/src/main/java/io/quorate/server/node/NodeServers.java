@@ -99,13 +99,12 @@ public final class NodeServers {
 
   public void startHttp() {
     http.start();
-    node.resources.add(
-        () -> {
-          // Keep the HTTP port open after a fatal error, so that /livez can report the reason.
-          if (node.fatalError().isEmpty()) {
-            http.close();
-          }
-        });
+    node.resources.add(() -> {
+      // Keep the HTTP port open after a fatal error, so that /livez can report the reason.
+      if (node.fatalError().isEmpty()) {
+        http.close();
+      }
+    });
   }
 
   /** Lets other nodes and backups download this node's snapshots, and mirrors follow its log. */
@@ -141,11 +140,10 @@ public final class NodeServers {
             node.process.requests(),
             epochOfRevision);
     clients = new ClientServices(service, locks, authorized);
-    node.load.setStreams(
-        () ->
-            etcd == null
-                ? service.callers()
-                : Stream.concat(service.callers().stream(), etcd.callers()).toList());
+    node.load.setStreams(() ->
+        etcd == null
+            ? service.callers()
+            : Stream.concat(service.callers().stream(), etcd.callers()).toList());
     grpc.add(service);
     grpc.add(new WatchService(checks, errors));
     grpc.add(new GrpcLockService(locks, errors));

@@ -238,22 +238,17 @@ final class NodeServingState implements NodeHealth {
    */
   Optional<ReplicationRole> role() {
     return member()
-        .map(
-            group ->
-                group.isWitness()
-                    ? ReplicationRole.WITNESS
-                    : isPrimary(group.spec(), group.isLeader())
-                        ? ReplicationRole.PRIMARY
-                        : ReplicationRole.REPLICA)
-        .or(
-            () ->
-                directory
-                    .enteredGroup()
-                    .map(
-                        group ->
-                            isPrimary(group, false)
-                                ? ReplicationRole.PRIMARY
-                                : ReplicationRole.REPLICA));
+        .map(group ->
+            group.isWitness()
+                ? ReplicationRole.WITNESS
+                : isPrimary(group.spec(), group.isLeader())
+                    ? ReplicationRole.PRIMARY
+                    : ReplicationRole.REPLICA)
+        .or(() ->
+            directory
+                .enteredGroup()
+                .map(group ->
+                    isPrimary(group, false) ? ReplicationRole.PRIMARY : ReplicationRole.REPLICA));
   }
 
   /**
@@ -276,23 +271,22 @@ final class NodeServingState implements NodeHealth {
   Optional<BackupScheduler.NodeState> backupTurn() {
     return member()
         .filter(group -> group.health().notServingReason().isEmpty() && !group.isWitness())
-        .map(
-            group -> {
-              NodeStatus status = group.status();
-              return new BackupScheduler.NodeState(
-                  new BackupJob.Source(
-                      profile.cluster(),
-                      group.spec().groupId(),
-                      profile.name(),
-                      profile.grpc(),
-                      status.getAppliedIndex()),
-                  group.spec(),
-                  group.archiveSource().state(),
-                  BackupScheduler.rank(
-                      profile.name(),
-                      status.getLeader(),
-                      group.spec().peers().stream().map(GroupSpec.Member::name).toList()));
-            })
+        .map(group -> {
+          NodeStatus status = group.status();
+          return new BackupScheduler.NodeState(
+              new BackupJob.Source(
+                  profile.cluster(),
+                  group.spec().groupId(),
+                  profile.name(),
+                  profile.grpc(),
+                  status.getAppliedIndex()),
+              group.spec(),
+              group.archiveSource().state(),
+              BackupScheduler.rank(
+                  profile.name(),
+                  status.getLeader(),
+                  group.spec().peers().stream().map(GroupSpec.Member::name).toList()));
+        })
         .filter(state -> state.source().index() > 0);
   }
 }

@@ -215,14 +215,13 @@ final class ResyncTask implements AdminServices.Resync, AutoCloseable {
     close();
     directory
         .enteredGroup()
-        .ifPresent(
-            formed -> {
-              try {
-                directory.groupDirectory(formed.groupId()).discardRestored();
-              } catch (IOException e) {
-                throw new UncheckedIOException(e);
-              }
-            });
+        .ifPresent(formed -> {
+          try {
+            directory.groupDirectory(formed.groupId()).discardRestored();
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
     return progress();
   }
 
@@ -258,14 +257,13 @@ final class ResyncTask implements AdminServices.Resync, AutoCloseable {
         cluster.getNodesList().stream()
             .filter(node -> node.getId().equals(cluster.getLeader()))
             .findFirst()
-            .map(
-                node ->
-                    new PeerAddress(
-                        node.getNodeId(),
-                        node.getId(),
-                        node.getAddress(),
-                        node.getRaft(),
-                        node.getHttp()))
+            .map(node ->
+                new PeerAddress(
+                    node.getNodeId(),
+                    node.getId(),
+                    node.getAddress(),
+                    node.getRaft(),
+                    node.getHttp()))
             .or(open::askForLeader)
             .orElseThrow(
                 () -> RequestException.unavailable("no leader is known to copy the data from"));
@@ -296,12 +294,11 @@ final class ResyncTask implements AdminServices.Resync, AutoCloseable {
     return serving
         .member()
         .flatMap(Group::download)
-        .map(
-            now ->
-                running.toBuilder()
-                    .setBytesReceived(now.bytesReceived())
-                    .setBytesTotal(now.bytesTotal())
-                    .build())
+        .map(now ->
+            running.toBuilder()
+                .setBytesReceived(now.bytesReceived())
+                .setBytesTotal(now.bytesTotal())
+                .build())
         .orElse(running);
   }
 }

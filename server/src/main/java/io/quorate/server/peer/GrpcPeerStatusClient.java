@@ -19,14 +19,13 @@ public record GrpcPeerStatusClient(PeerTransport transport) implements PeerStatu
     return transport
         .request(peer, request, Deadline.after(timeout))
         .thenApply(PeerFrame::getStatus)
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedFuture(
-                    failure.getCause() instanceof PeerConnectionException e && e.isWrongPeer()
-                        ? RequestException.of(
-                            ErrorCode.WRONG_CLUSTER,
-                            Outcome.NOT_APPLIED,
-                            String.valueOf(e.getMessage()))
-                        : failure));
+        .exceptionallyCompose(failure ->
+            CompletableFuture.failedFuture(
+                failure.getCause() instanceof PeerConnectionException e && e.isWrongPeer()
+                    ? RequestException.of(
+                        ErrorCode.WRONG_CLUSTER,
+                        Outcome.NOT_APPLIED,
+                        String.valueOf(e.getMessage()))
+                    : failure));
   }
 }

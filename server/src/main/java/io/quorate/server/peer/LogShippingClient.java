@@ -57,11 +57,10 @@ public final class LogShippingClient {
 
   /** Requests the status of the cluster. The future fails with a {@link RequestException}. */
   public CompletableFuture<ClusterStatus> status(String address, Duration timeout) {
-    return UnaryCall.future(
-        () ->
-            LogShippingGrpc.newFutureStub(connect(address))
-                .withDeadlineAfter(timeout)
-                .status(StatusRequest.getDefaultInstance()));
+    return UnaryCall.future(() ->
+        LogShippingGrpc.newFutureStub(connect(address))
+            .withDeadlineAfter(timeout)
+            .status(StatusRequest.getDefaultInstance()));
   }
 
   private Channel connect(String address) {

@@ -209,15 +209,14 @@ final class PeerConnection {
                   + " bytes in flight to node "
                   + peer));
     }
-    submit(
-        () -> {
-          // Register the request as pending only here, inside the synchronization context. If it
-          // were registered earlier, a handshake that completes in the meantime would send the
-          // request, and this task would then send it a second time.
-          pending.put(id, request);
-          sweepBy.accept(sendBy);
-          send(request);
-        });
+    submit(() -> {
+      // Register the request as pending only here, inside the synchronization context. If it
+      // were registered earlier, a handshake that completes in the meantime would send the
+      // request, and this task would then send it a second time.
+      pending.put(id, request);
+      sweepBy.accept(sendBy);
+      send(request);
+    });
     return request.response;
   }
 
@@ -232,13 +231,12 @@ final class PeerConnection {
   }
 
   void sendNotification(PeerFrame frame) {
-    submit(
-        () -> {
-          Stream open = ensureStream();
-          if (open != null && open.handshakeDone && open.requests.isReady()) {
-            write(open, frames.stamp(frame.toBuilder()));
-          }
-        });
+    submit(() -> {
+      Stream open = ensureStream();
+      if (open != null && open.handshakeDone && open.requests.isReady()) {
+        write(open, frames.stamp(frame.toBuilder()));
+      }
+    });
   }
 
   /**
@@ -246,26 +244,25 @@ final class PeerConnection {
    * unresponsive stream. Called periodically, and when this connection has requested it.
    */
   void sweep() {
-    context.execute(
-        () -> {
-          for (PendingRequest request : pending.values()) {
-            Deadline due = request.sent ? request.deadline : request.sendBy;
-            if (due.isPast()) {
-              fail(
-                  request,
-                  PeerConnectionException.timedOut(
-                      request.sent, "no response from node " + peer + " within the deadline"));
-            } else {
-              sweepBy.accept(due);
-            }
-          }
-          Stream current = clock.getAsLong() - nextIdleDialAt >= 0 ? ensureStream() : stream;
-          if (current != null) {
-            checkAlive(current);
-          } else {
-            sweepBy.accept(new Deadline(nextIdleDialAt, clock));
-          }
-        });
+    context.execute(() -> {
+      for (PendingRequest request : pending.values()) {
+        Deadline due = request.sent ? request.deadline : request.sendBy;
+        if (due.isPast()) {
+          fail(
+              request,
+              PeerConnectionException.timedOut(
+                  request.sent, "no response from node " + peer + " within the deadline"));
+        } else {
+          sweepBy.accept(due);
+        }
+      }
+      Stream current = clock.getAsLong() - nextIdleDialAt >= 0 ? ensureStream() : stream;
+      if (current != null) {
+        checkAlive(current);
+      } else {
+        sweepBy.accept(new Deadline(nextIdleDialAt, clock));
+      }
+    });
   }
 
   /**
@@ -275,18 +272,17 @@ final class PeerConnection {
    */
   CompletableFuture<@Nullable ManagedChannel> close() {
     var lastChannel = new CompletableFuture<@Nullable ManagedChannel>();
-    context.execute(
-        () -> {
-          closed = true;
-          ManagedChannel last = channel;
-          if (stream == null) {
-            closeChannel();
-            failAll("the peer connection is closed");
-          } else {
-            discardBroken(stream, "the peer connection is closed");
-          }
-          lastChannel.complete(last);
-        });
+    context.execute(() -> {
+      closed = true;
+      ManagedChannel last = channel;
+      if (stream == null) {
+        closeChannel();
+        failAll("the peer connection is closed");
+      } else {
+        discardBroken(stream, "the peer connection is closed");
+      }
+      lastChannel.complete(last);
+    });
     return lastChannel;
   }
 
@@ -508,10 +504,8 @@ final class PeerConnection {
       silentFormerLeader = false;
       var rejection = frames.rejection(frame.getProtocol(), frame.getGroupId());
       if (rejection.isPresent()) {
-        context.execute(
-            () ->
-                discardBroken(
-                    this, "received an incompatible frame: " + rejection.get().getMessage()));
+        context.execute(() ->
+            discardBroken(this, "received an incompatible frame: " + rejection.get().getMessage()));
         return;
       }
       if (frame.hasHello() && frame.getId() != 0) {
@@ -549,14 +543,12 @@ final class PeerConnection {
       String detail = status.getDescription() == null ? "" : " " + status.getDescription();
       ErrorCode code = GrpcErrorMapper.fromStatus(failure).error().getCode();
       boolean wrongCluster = code == ErrorCode.WRONG_CLUSTER;
-      context.execute(
-          () -> {
-            wrongPeerReason =
-                wrongCluster ? "a node of another cluster responded at " + address : "";
-            // Only a node sends this status; a failed connection has another one.
-            rejected = status.getCode() == Status.Code.FAILED_PRECONDITION;
-            discardBroken(this, status.getCode() + detail);
-          });
+      context.execute(() -> {
+        wrongPeerReason = wrongCluster ? "a node of another cluster responded at " + address : "";
+        // Only a node sends this status; a failed connection has another one.
+        rejected = status.getCode() == Status.Code.FAILED_PRECONDITION;
+        discardBroken(this, status.getCode() + detail);
+      });
     }
 
     @Override

@@ -186,13 +186,12 @@ public final class PeerConnectionManager
         var _ = connectionTo(peer.id());
       }
     }
-    connections.forEach(
-        (peer, connection) -> {
-          if ((address(peer).isEmpty() || consensus.isIsolated())
-              && connections.remove(peer, connection)) {
-            var _ = connection.close();
-          }
-        });
+    connections.forEach((peer, connection) -> {
+      if ((address(peer).isEmpty() || consensus.isIsolated())
+          && connections.remove(peer, connection)) {
+        var _ = connection.close();
+      }
+    });
   }
 
   @Override

@@ -162,9 +162,8 @@ public final class PeerRequestDispatcher implements AutoCloseable {
   }
 
   private void terminateStreams(String reason) {
-    streams.forEach(
-        stream ->
-            stream.terminate(Status.UNAVAILABLE.withDescription(reason).asRuntimeException()));
+    streams.forEach(stream ->
+        stream.terminate(Status.UNAVAILABLE.withDescription(reason).asRuntimeException()));
   }
 
   private final class ServedStream implements StreamObserver<PeerFrame> {
@@ -247,10 +246,9 @@ public final class PeerRequestDispatcher implements AutoCloseable {
       try {
         frames
             .rejection(frame.getProtocol(), frame.getGroupId())
-            .ifPresent(
-                rejection -> {
-                  throw rejection;
-                });
+            .ifPresent(rejection -> {
+              throw rejection;
+            });
         var request = requests.get(frame.getKindCase());
         var notification = notifications.get(frame.getKindCase());
         if (request != null) {
@@ -354,29 +352,26 @@ public final class PeerRequestDispatcher implements AutoCloseable {
         AsyncCalls.callAll(
                 writes.size(), () -> api.writeAll(writes, context, AsyncCalls.eventLoop()))
             .stream()
-            .map(
-                write ->
-                    write.handle(
-                        (reply, failure) ->
-                            reply == null
-                                ? ForwardResult.newBuilder()
-                                    .setError(GrpcErrorMapper.errorOf(failure))
-                                    .build()
-                                : ForwardResult.newBuilder().setReply(reply).build()))
+            .map(write ->
+                write.handle((reply, failure) ->
+                    reply == null
+                        ? ForwardResult.newBuilder()
+                            .setError(GrpcErrorMapper.errorOf(failure))
+                            .build()
+                        : ForwardResult.newBuilder().setReply(reply).build()))
             .toList();
     return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
-        .thenApply(
-            done -> {
-              memory.close();
-              var reply = ForwardReply.newBuilder();
-              int remainingBytes = Dialer.MAX_FRAME_BYTES - 1024 * results.size();
-              for (CompletableFuture<ForwardResult> result : results) {
-                ForwardResult limited = limitSize(result.join(), remainingBytes);
-                remainingBytes -= limited.getSerializedSize();
-                reply.addResults(limited);
-              }
-              return PeerFrame.newBuilder().setForwarded(reply);
-            });
+        .thenApply(done -> {
+          memory.close();
+          var reply = ForwardReply.newBuilder();
+          int remainingBytes = Dialer.MAX_FRAME_BYTES - 1024 * results.size();
+          for (CompletableFuture<ForwardResult> result : results) {
+            ForwardResult limited = limitSize(result.join(), remainingBytes);
+            remainingBytes -= limited.getSerializedSize();
+            reply.addResults(limited);
+          }
+          return PeerFrame.newBuilder().setForwarded(reply);
+        });
   }
 
   /**

@@ -25,10 +25,9 @@ public final class PromotionClient implements PromotionTransport {
   @Override
   public CompletableFuture<PromotionStepReply> send(
       String address, PromotionStepRequest request, Duration timeout) {
-    return UnaryCall.future(
-        () ->
-            NodeGrpc.newFutureStub(channels.to(address))
-                .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)
-                .promotionStep(request));
+    return UnaryCall.future(() ->
+        NodeGrpc.newFutureStub(channels.to(address))
+            .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)
+            .promotionStep(request));
   }
 }

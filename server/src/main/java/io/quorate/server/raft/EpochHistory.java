@@ -92,15 +92,14 @@ public record EpochHistory(
     return new EpochHistory(
         proto.getId(),
         proto.getAncestorsList().stream()
-            .map(
-                ancestor ->
-                    new Ancestor(
-                        ancestor.getId(),
-                        ancestor.getEpoch(),
-                        ancestor.getLastTerm(),
-                        ancestor.getLastIndex(),
-                        ancestor.getForced(),
-                        ancestor.getRestored()))
+            .map(ancestor ->
+                new Ancestor(
+                    ancestor.getId(),
+                    ancestor.getEpoch(),
+                    ancestor.getLastTerm(),
+                    ancestor.getLastIndex(),
+                    ancestor.getForced(),
+                    ancestor.getRestored()))
             .toList(),
         ClusterCodec.decode(proto.getInitialSet()),
         proto.getPreviousSetList().stream().map(ClusterCodec::decode).toList(),
@@ -146,29 +145,28 @@ public record EpochHistory(
     return history.ancestors.stream()
         .filter(ancestor -> ancestor.epoch == epoch)
         .findFirst()
-        .map(
-            abandoned -> {
-              // The entry to roll back to belongs to an epoch that an earlier rollback discarded.
-              // The current log shares entries with that epoch only up to the point where the two
-              // diverged.
-              var ancestors =
-                  new ArrayList<>(
-                      ancestorsThrough(last, history.minEndSince(abandoned.id).orElseThrow()));
-              // Ancestors are ordered oldest first, so move the discarded epoch that is now being
-              // resumed to the end of the list. The epochs that it descends from move with it and
-              // keep their end positions.
-              Collections.rotate(ancestors, -1 - ancestors.indexOf(abandoned));
-              ancestors.removeLast();
-              ancestors.add(
-                  new Ancestor(
-                      abandoned.id,
-                      epoch,
-                      end.term(),
-                      end.index(),
-                      abandoned.forced,
-                      abandoned.restored));
-              return ancestors;
-            });
+        .map(abandoned -> {
+          // The entry to roll back to belongs to an epoch that an earlier rollback discarded.
+          // The current log shares entries with that epoch only up to the point where the two
+          // diverged.
+          var ancestors =
+              new ArrayList<>(
+                  ancestorsThrough(last, history.minEndSince(abandoned.id).orElseThrow()));
+          // Ancestors are ordered oldest first, so move the discarded epoch that is now being
+          // resumed to the end of the list. The epochs that it descends from move with it and
+          // keep their end positions.
+          Collections.rotate(ancestors, -1 - ancestors.indexOf(abandoned));
+          ancestors.removeLast();
+          ancestors.add(
+              new Ancestor(
+                  abandoned.id,
+                  epoch,
+                  end.term(),
+                  end.index(),
+                  abandoned.forced,
+                  abandoned.restored));
+          return ancestors;
+        });
   }
 
   private static List<Ancestor> ancestorsThrough(GroupSpec last, TermIndex end) {
@@ -206,12 +204,11 @@ public record EpochHistory(
     Stream<TermIndex> shared =
         otherHistory.ancestors.stream()
             .filter(theirAncestor -> minEndSince(theirAncestor.id).isPresent())
-            .map(
-                theirAncestor ->
-                    Collections.min(
-                        List.of(
-                            minEndSince(theirAncestor.id).orElseThrow(),
-                            otherHistory.minEndSince(theirAncestor.id).orElseThrow())));
+            .map(theirAncestor ->
+                Collections.min(
+                    List.of(
+                        minEndSince(theirAncestor.id).orElseThrow(),
+                        otherHistory.minEndSince(theirAncestor.id).orElseThrow())));
     return Stream.concat(direct.stream(), shared).max(Comparator.naturalOrder());
   }
 

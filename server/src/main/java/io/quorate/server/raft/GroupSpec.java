@@ -178,15 +178,14 @@ public record GroupSpec(
         description.getGroupId(),
         description.getEpoch(),
         description.getPeersList().stream()
-            .map(
-                peer ->
-                    new Member(
-                        peer.getId(),
-                        peer.getName(),
-                        peer.getGrpc(),
-                        peer.getRaft(),
-                        peer.getHttp(),
-                        peer.getVoter()))
+            .map(peer ->
+                new Member(
+                    peer.getId(),
+                    peer.getName(),
+                    peer.getGrpc(),
+                    peer.getRaft(),
+                    peer.getHttp(),
+                    peer.getVoter()))
             .toList(),
         description.hasHistory() ? EpochHistory.of(description.getHistory()) : null,
         description.getInitialMode().isEmpty()

@@ -155,10 +155,9 @@ public final class LeaderHistory {
           candidateSinceNanos = 0;
           sinceLeaderContact
               .get()
-              .ifPresent(
-                  since ->
-                      leaderContactNanos =
-                          Math.max(leaderContactNanos, nanoTime.getAsLong() - since.toNanos()));
+              .ifPresent(since ->
+                  leaderContactNanos =
+                      Math.max(leaderContactNanos, nanoTime.getAsLong() - since.toNanos()));
         }
       }
       case CANDIDATE -> {

@@ -79,10 +79,8 @@ public final class PrimaryCommitPolicy implements CommitPolicy {
         replicator.origin(),
         current
             .filter(set -> set.epoch() == replicator.epoch())
-            .or(
-                () ->
-                    Optional.ofNullable(replicator.origin().history())
-                        .map(EpochHistory::initialSet)));
+            .or(() ->
+                Optional.ofNullable(replicator.origin().history()).map(EpochHistory::initialSet)));
   }
 
   @Override
@@ -148,14 +146,13 @@ public final class PrimaryCommitPolicy implements CommitPolicy {
               .addAllMemberIds(current.map(ReplicaSet::members).orElse(Set.of()))
               .build());
     }
-    return current.map(
-        known ->
-            ReplicationModeStatus.newBuilder()
-                .setMode(known.mode())
-                .setSyncQuorum(known.syncQuorum())
-                .setMembers(known.writeQuorum())
-                .setDesiredMembers(known.writeQuorum())
-                .build());
+    return current.map(known ->
+        ReplicationModeStatus.newBuilder()
+            .setMode(known.mode())
+            .setSyncQuorum(known.syncQuorum())
+            .setMembers(known.writeQuorum())
+            .setDesiredMembers(known.writeQuorum())
+            .build());
   }
 
   /** Returns whether the member is this node or has responded to it recently. */

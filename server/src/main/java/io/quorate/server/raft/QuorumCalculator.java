@@ -113,11 +113,10 @@ public final class QuorumCalculator {
   public static boolean canStartWithElection(Set<String> voters, List<ReplicaSet> inDoubt) {
     Set<String> last = inDoubt.getLast().members();
     return inDoubt.stream()
-        .allMatch(
-            set ->
-                set.elected()
-                    ? majoritiesIntersect(voters, set.members())
-                    : set.members().equals(last));
+        .allMatch(set ->
+            set.elected()
+                ? majoritiesIntersect(voters, set.members())
+                : set.members().equals(last));
   }
 
   private static boolean majoritiesIntersect(Set<String> some, Set<String> others) {

@@ -171,12 +171,11 @@ public final class ReplicationTracker {
    */
   public synchronized Set<String> membersWith(long index, boolean applied) {
     Set<String> memberIds = new TreeSet<>();
-    members.forEach(
-        (peer, member) -> {
-          if ((applied ? member.applied : member.fsynced) >= index) {
-            memberIds.add(peer);
-          }
-        });
+    members.forEach((peer, member) -> {
+      if ((applied ? member.applied : member.fsynced) >= index) {
+        memberIds.add(peer);
+      }
+    });
     return memberIds;
   }
 

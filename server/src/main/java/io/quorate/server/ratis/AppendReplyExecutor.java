@@ -127,16 +127,15 @@ final class AppendReplyExecutor implements ClientInterceptor {
         return;
       }
       offloaded.incrementAndGet();
-      offloadExecutor.execute(
-          () -> {
-            try {
-              callback.run();
-            } catch (Throwable e) {
-              onFailure.accept(e);
-            } finally {
-              offloaded.decrementAndGet();
-            }
-          });
+      offloadExecutor.execute(() -> {
+        try {
+          callback.run();
+        } catch (Throwable e) {
+          onFailure.accept(e);
+        } finally {
+          offloaded.decrementAndGet();
+        }
+      });
     }
   }
 }

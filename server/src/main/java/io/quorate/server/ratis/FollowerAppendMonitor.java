@@ -123,13 +123,12 @@ final class FollowerAppendMonitor implements ServerInterceptor {
     }
     syncs
         .onAppended(request.index() + 1)
-        .ifPresent(
-            sync ->
-                LOG.info(
-                    "partial sync: this node lacks {} entries from index {}, and the leader's log"
-                        + " still has them",
-                    sync.entries(),
-                    sync.firstIndex()));
+        .ifPresent(sync ->
+            LOG.info(
+                "partial sync: this node lacks {} entries from index {}, and the leader's log"
+                    + " still has them",
+                sync.entries(),
+                sync.firstIndex()));
   }
 
   private synchronized void onReply(Request request, AppendResult result) {

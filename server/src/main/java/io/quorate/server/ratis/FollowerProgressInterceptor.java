@@ -81,14 +81,13 @@ final class FollowerProgressInterceptor implements LeaderState {
 
   private void logPartialSync(SyncDetector.PartialSync sync) {
     name.get()
-        .ifPresent(
-            peer ->
-                LOG.info(
-                    "partial sync of {}: it lacks {} entries from index {}, and the log still has"
-                        + " them",
-                    peer,
-                    sync.entries(),
-                    sync.firstIndex()));
+        .ifPresent(peer ->
+            LOG.info(
+                "partial sync of {}: it lacks {} entries from index {}, and the log still has"
+                    + " them",
+                peer,
+                sync.entries(),
+                sync.firstIndex()));
   }
 
   /**
@@ -100,15 +99,14 @@ final class FollowerProgressInterceptor implements LeaderState {
     long next = follower.getNextIndex();
     if (start > 0 && next <= start && syncs.onFullSync()) {
       name.get()
-          .ifPresent(
-              peer ->
-                  LOG.info(
-                      "{} needs a full sync: it lacks the entries from index {}, and the log has"
-                          + " been purged up to index {} (see replication.log_size and"
-                          + " raft.log_retention_bytes)",
-                      peer,
-                      next,
-                      start - 1));
+          .ifPresent(peer ->
+              LOG.info(
+                  "{} needs a full sync: it lacks the entries from index {}, and the log has"
+                      + " been purged up to index {} (see replication.log_size and"
+                      + " raft.log_retention_bytes)",
+                  peer,
+                  next,
+                  start - 1));
     }
   }
 

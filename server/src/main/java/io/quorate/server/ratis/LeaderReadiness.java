@@ -132,12 +132,11 @@ final class LeaderReadiness {
         .membership()
         .allVoters()
         .filter(id -> !id.equals(division.self()))
-        .filter(
-            id ->
-                tracker
-                    .sinceLastReply(id)
-                    .filter(since -> since.compareTo(settings.electionTimeoutMin()) < 0)
-                    .isEmpty())
+        .filter(id ->
+            tracker
+                .sinceLastReply(id)
+                .filter(since -> since.compareTo(settings.electionTimeoutMin()) < 0)
+                .isEmpty())
         .toList();
   }
 

@@ -47,10 +47,9 @@ public final class MicrometerMetricRegistries extends MetricRegistries {
     boolean divisionRunning =
         info.getMetricsComponentName().equals("server")
             && registries.keySet().stream()
-                .anyMatch(
-                    other ->
-                        other.getMetricsComponentName().equals("leader_election")
-                            && other.getPrefix().equals(info.getPrefix()));
+                .anyMatch(other ->
+                    other.getMetricsComponentName().equals("leader_election")
+                        && other.getPrefix().equals(info.getPrefix()));
     if (divisionRunning) {
       return false;
     }

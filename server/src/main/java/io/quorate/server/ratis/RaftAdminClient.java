@@ -83,17 +83,16 @@ final class RaftAdminClient {
     return result(
             () -> server.transferLeadershipAsync(requests.transferLeadership(target, timeout)),
             failures::ofAdmin)
-        .exceptionallyCompose(
-            failure -> {
-              CompletableFuture<Void> failed = CompletableFuture.failedFuture(failure);
-              boolean timedOut =
-                  ExceptionCauses.of(failure) instanceof RequestException e
-                      && e.error().getCode() == ErrorCode.TIMEOUT;
-              // The first attempt may have taken effect, so a rejection must not replace its error.
-              return timedOut && attempts > 1 && !deadline.isPast() && term.getAsLong() == startTerm
-                  ? transfer(target, deadline, attempts - 1).exceptionallyCompose(_ -> failed)
-                  : failed;
-            });
+        .exceptionallyCompose(failure -> {
+          CompletableFuture<Void> failed = CompletableFuture.failedFuture(failure);
+          boolean timedOut =
+              ExceptionCauses.of(failure) instanceof RequestException e
+                  && e.error().getCode() == ErrorCode.TIMEOUT;
+          // The first attempt may have taken effect, so a rejection must not replace its error.
+          return timedOut && attempts > 1 && !deadline.isPast() && term.getAsLong() == startTerm
+              ? transfer(target, deadline, attempts - 1).exceptionallyCompose(_ -> failed)
+              : failed;
+        });
   }
 
   private synchronized void beginTransfer() {

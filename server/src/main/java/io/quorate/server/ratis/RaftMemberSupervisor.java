@@ -116,12 +116,11 @@ public final class RaftMemberSupervisor implements AutoCloseable {
     supervision = task;
     task.every(POLL_INTERVAL);
     replicator.onLeadershipChange(task::wake);
-    state.onChange(
-        () -> {
-          if (state.haltReason() != null || state.diskFullReason().isPresent()) {
-            task.wake();
-          }
-        });
+    state.onChange(() -> {
+      if (state.haltReason() != null || state.diskFullReason().isPresent()) {
+        task.wake();
+      }
+    });
   }
 
   /** Creates a supervisor without a background thread. The caller must invoke {@link #poll}. */

@@ -83,25 +83,22 @@ public final class RaftSelfCheck {
   private static Optional<String> rebuildConfiguration(RaftServer.Division division) {
     return LogConfiguration.of(division)
         .rebuild()
-        .map(
-            wrong ->
-                "this node used a configuration that does not follow from its state and log, and has rebuilt it; please report this bug. It was %s, and is now %s"
-                    .formatted(wrong, division.getRaftConf()));
+        .map(wrong ->
+            "this node used a configuration that does not follow from its state and log, and has rebuilt it; please report this bug. It was %s, and is now %s"
+                .formatted(wrong, division.getRaftConf()));
   }
 
   private Optional<String> logMismatch(RaftLog log) {
     return state
-        .query(
-            engine ->
-                LongStream.of(startIndex, engine.applied().index())
-                    .filter(index -> !matches(log, engine, index))
-                    .boxed()
-                    .findFirst())
+        .query(engine ->
+            LongStream.of(startIndex, engine.applied().index())
+                .filter(index -> !matches(log, engine, index))
+                .boxed()
+                .findFirst())
         .flatMap(index -> index)
-        .map(
-            index ->
-                "the log of this node does not match its state at index %d; please report this bug. If the other members are running and have a leader, replace this node by moving its node.data_dir aside"
-                    .formatted(index));
+        .map(index ->
+            "the log of this node does not match its state at index %d; please report this bug. If the other members are running and have a leader, replace this node by moving its node.data_dir aside"
+                .formatted(index));
   }
 
   private static boolean matches(RaftLog log, Engine engine, long index) {

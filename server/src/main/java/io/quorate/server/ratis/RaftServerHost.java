@@ -250,19 +250,17 @@ public final class RaftServerHost implements AutoCloseable {
     CompletableFuture<RaftClientReply> opening =
         lastOpening
             .handle((done, failure) -> null)
-            .thenCompose(
-                ignored -> {
-                  RatisProperties.setGroup(server.getProperties(), settings, isNew);
-                  return server.groupManagementAsync(add);
-                });
+            .thenCompose(ignored -> {
+              RatisProperties.setGroup(server.getProperties(), settings, isNew);
+              return server.groupManagementAsync(add);
+            });
     lastOpening = opening;
-    return opening.thenApply(
-        reply -> {
-          if (reply.isSuccess()) {
-            onOpened(add.getRaftGroupId());
-          }
-          return reply;
-        });
+    return opening.thenApply(reply -> {
+      if (reply.isSuccess()) {
+        onOpened(add.getRaftGroupId());
+      }
+      return reply;
+    });
   }
 
   private void onOpened(RaftGroupId group) {

@@ -93,11 +93,10 @@ final class RatisConnectionLimiter implements ProtocolNegotiator {
           context
               .channel()
               .closeFuture()
-              .addListener(
-                  _ -> {
-                    stopWaiting();
-                    connection.onClosed();
-                  });
+              .addListener(_ -> {
+                stopWaiting();
+                connection.onClosed();
+              });
     }
 
     @Override
@@ -144,15 +143,14 @@ final class RatisConnectionLimiter implements ProtocolNegotiator {
       SslHandler tls = context.pipeline().get(SslHandler.class);
       var _ =
           tls.handshakeFuture()
-              .addListener(
-                  handshake -> {
-                    if (handshake.isSuccess()) {
-                      stopWaiting();
-                      connection.onHandshakeSucceeded(tls.engine().getSession());
-                    } else {
-                      connection.onHandshakeFailed(handshake.cause());
-                    }
-                  });
+              .addListener(handshake -> {
+                if (handshake.isSuccess()) {
+                  stopWaiting();
+                  connection.onHandshakeSucceeded(tls.engine().getSession());
+                } else {
+                  connection.onHandshakeFailed(handshake.cause());
+                }
+              });
     }
 
     private void handOver(ChannelHandlerContext context, ByteBuf data) {

@@ -143,12 +143,11 @@ final class RatisTls {
           SslHandler tls = context.pipeline().get(SslHandler.class);
           var _ =
               tls.handshakeFuture()
-                  .addListener(
-                      handshake -> {
-                        if (handshake.isSuccess()) {
-                          watch(context, tls);
-                        }
-                      });
+                  .addListener(handshake -> {
+                    if (handshake.isSuccess()) {
+                      watch(context, tls);
+                    }
+                  });
         }
       };
     }

@@ -184,15 +184,14 @@ record StateMachineCallbacks(
     // The notification wakes the supervisor, which installs the snapshot.
     return fullSync
         .start(() -> leader().orElse(source.get()), firstIndex)
-        .whenComplete(
-            (_, failure) -> {
-              if (failure == null) {
-                events.leadershipChanged();
-              } else if (!events.isStopped()) {
-                LOG.error(
-                    "the full sync failed and will be retried: {}", ExceptionMessages.of(failure));
-              }
-            });
+        .whenComplete((_, failure) -> {
+          if (failure == null) {
+            events.leadershipChanged();
+          } else if (!events.isStopped()) {
+            LOG.error(
+                "the full sync failed and will be retried: {}", ExceptionMessages.of(failure));
+          }
+        });
   }
 
   /** Returns the leader's address, even if this member has no role or does not list the leader. */

@@ -146,17 +146,16 @@ public final class AsyncCalls {
   public static <R> CompletableFuture<R> callOn(
       Executor executor, Supplier<CompletableFuture<R>> call) {
     CompletableFuture<R> result = new CompletableFuture<>();
-    executor.execute(
-        () ->
-            whenDone(
-                call(call),
-                (reply, failure) -> {
-                  if (failure != null) {
-                    result.completeExceptionally(failure);
-                  } else {
-                    result.complete(reply);
-                  }
-                }));
+    executor.execute(() ->
+        whenDone(
+            call(call),
+            (reply, failure) -> {
+              if (failure != null) {
+                result.completeExceptionally(failure);
+              } else {
+                result.complete(reply);
+              }
+            }));
     return result;
   }
 }

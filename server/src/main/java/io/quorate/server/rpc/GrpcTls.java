@@ -123,12 +123,11 @@ public final class GrpcTls {
           SslHandler tls = context.pipeline().get(SslHandler.class);
           var _ =
               tls.handshakeFuture()
-                  .addListener(
-                      handshake -> {
-                        if (handshake.isSuccess()) {
-                          watch(context, tls);
-                        }
-                      });
+                  .addListener(handshake -> {
+                    if (handshake.isSuccess()) {
+                      watch(context, tls);
+                    }
+                  });
         }
       };
     }

@@ -19,12 +19,11 @@ public final class SingleReply<Q> implements RpcStream<Q, Message> {
   public CompletableFuture<?> receive(Q request) {
     return handler
         .apply(request)
-        .thenAccept(
-            result -> {
-              // The message caches its size, so the event loop need not visit its records.
-              var _ = result.getSerializedSize();
-              reply = result;
-            });
+        .thenAccept(result -> {
+          // The message caches its size, so the event loop need not visit its records.
+          var _ = result.getSerializedSize();
+          reply = result;
+        });
   }
 
   @Override

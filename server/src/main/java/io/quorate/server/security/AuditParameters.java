@@ -27,14 +27,13 @@ public final class AuditParameters {
     ObjectNode parameters = JSON.objectNode();
     request
         .getAllFields()
-        .forEach(
-            (field, value) -> {
-              if (field.getFullName().equals("quorate.v1.EmbedderConfig.url")) {
-                parameters.set("url", toJson(Redactor.redact(value.toString())));
-              } else if (isRecorded(field)) {
-                parameters.set(field.getName(), toJson(value));
-              }
-            });
+        .forEach((field, value) -> {
+          if (field.getFullName().equals("quorate.v1.EmbedderConfig.url")) {
+            parameters.set("url", toJson(Redactor.redact(value.toString())));
+          } else if (isRecorded(field)) {
+            parameters.set(field.getName(), toJson(value));
+          }
+        });
     return parameters;
   }
 

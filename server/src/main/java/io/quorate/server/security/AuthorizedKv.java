@@ -103,36 +103,34 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api)
   private CompletableFuture<ReadReply> read(ReadRequest request, Access access) {
     return api.reads()
         .read(request, access.context)
-        .thenCompose(
-            reply -> {
-              Identity now = recheck(READ, request, access);
-              if (now.permissions().isAdmin()) {
-                return CompletableFuture.completedFuture(reply);
-              }
-              if ((reply.hasLease() || reply.hasLeases() || reply.hasLocks())
-                  && !now.principal().equals(access.identity.principal())) {
-                // A reply has only the leases that its caller may see. The caller's identity has
-                // changed since the read started, so repeat the read.
-                return read(request, access(access.context));
-              }
-              if (reply.hasLease() && !reply.getLease().getFound()) {
-                return auditHiddenLease(request, access).thenApply(_ -> reply);
-              }
-              if (reply.hasLease()) {
-                return CompletableFuture.completedFuture(
-                    withReadableKeys(reply, now.permissions()));
-              }
-              if (reply.getScan().hasCollection()) {
-                ReadReply.Builder hidden = reply.toBuilder();
-                hidden
-                    .getScanBuilder()
-                    .setCollection(EmbedderUrls.hide(reply.getScan().getCollection()));
-                return CompletableFuture.completedFuture(hidden.build());
-              }
-              return reply.hasCollections()
-                  ? visibleCollections(request, reply, now.permissions(), access)
-                  : CompletableFuture.completedFuture(reply);
-            });
+        .thenCompose(reply -> {
+          Identity now = recheck(READ, request, access);
+          if (now.permissions().isAdmin()) {
+            return CompletableFuture.completedFuture(reply);
+          }
+          if ((reply.hasLease() || reply.hasLeases() || reply.hasLocks())
+              && !now.principal().equals(access.identity.principal())) {
+            // A reply has only the leases that its caller may see. The caller's identity has
+            // changed since the read started, so repeat the read.
+            return read(request, access(access.context));
+          }
+          if (reply.hasLease() && !reply.getLease().getFound()) {
+            return auditHiddenLease(request, access).thenApply(_ -> reply);
+          }
+          if (reply.hasLease()) {
+            return CompletableFuture.completedFuture(withReadableKeys(reply, now.permissions()));
+          }
+          if (reply.getScan().hasCollection()) {
+            ReadReply.Builder hidden = reply.toBuilder();
+            hidden
+                .getScanBuilder()
+                .setCollection(EmbedderUrls.hide(reply.getScan().getCollection()));
+            return CompletableFuture.completedFuture(hidden.build());
+          }
+          return reply.hasCollections()
+              ? visibleCollections(request, reply, now.permissions(), access)
+              : CompletableFuture.completedFuture(reply);
+        });
   }
 
   /** Removes the names of a lease's keys that its owner may not read. */
@@ -151,13 +149,12 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api)
   private CompletableFuture<?> auditHiddenLease(ReadRequest request, Access access) {
     return api.reads()
         .read(request, new RequestContext(access.context.deadline(), Caller.SELF))
-        .thenAccept(
-            unfiltered -> {
-              if (unfiltered.getLease().getFound()) {
-                String lease = "lease " + request.getLeaseGet().getLeaseId();
-                authorizer.deniedAsNonOwner(access.context.caller(), request.getKindCase(), lease);
-              }
-            })
+        .thenAccept(unfiltered -> {
+          if (unfiltered.getLease().getFound()) {
+            String lease = "lease " + request.getLeaseGet().getLeaseId();
+            authorizer.deniedAsNonOwner(access.context.caller(), request.getKindCase(), lease);
+          }
+        })
         .exceptionally(_ -> null);
   }
 
@@ -202,11 +199,10 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api)
             checked.add(
                 replies
                     .get(i)
-                    .thenApply(
-                        reply -> {
-                          recheck(READ, get, access);
-                          return reply;
-                        }));
+                    .thenApply(reply -> {
+                      recheck(READ, get, access);
+                      return reply;
+                    }));
           }
           return checked;
         });
@@ -230,12 +226,11 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api)
     return api.watches()
         .watch(request, access.context)
         .thenApply(stream -> checkEachResponse(stream, request, access, slot))
-        .whenComplete(
-            (_, failure) -> {
-              if (failure != null) {
-                slot.close();
-              }
-            });
+        .whenComplete((_, failure) -> {
+          if (failure != null) {
+            slot.close();
+          }
+        });
   }
 
   /**

@@ -45,11 +45,10 @@ public final class DialFailures {
     } else {
       reason = TlsFailures.explain(cause);
     }
-    reason.ifPresent(
-        text -> {
-          reasons.put(address, text);
-          log.warn("cannot connect to the node at", address, text);
-        });
+    reason.ifPresent(text -> {
+      reasons.put(address, text);
+      log.warn("cannot connect to the node at", address, text);
+    });
   }
 
   /** Forgets the failure of an address that has accepted a call. */

@@ -27,17 +27,15 @@ public final class EmbedderUrls {
    * Checks the reply to any write, because a retry returns the result of the original operation.
    */
   static CompletableFuture<WriteReply> hide(CompletableFuture<WriteReply> write) {
-    return write.handle(
-        (reply, failure) -> {
-          if (failure == null) {
-            return hide(reply);
-          }
-          Throwable cause = ExceptionCauses.of(failure);
-          throw cause instanceof RequestException e && e.error().hasWrite()
-              ? new RequestException(
-                  e.error().toBuilder().setWrite(hide(e.error().getWrite())).build())
-              : new CompletionException(cause);
-        });
+    return write.handle((reply, failure) -> {
+      if (failure == null) {
+        return hide(reply);
+      }
+      Throwable cause = ExceptionCauses.of(failure);
+      throw cause instanceof RequestException e && e.error().hasWrite()
+          ? new RequestException(e.error().toBuilder().setWrite(hide(e.error().getWrite())).build())
+          : new CompletionException(cause);
+    });
   }
 
   private static WriteReply hide(WriteReply reply) {

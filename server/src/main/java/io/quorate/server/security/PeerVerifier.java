@@ -154,13 +154,12 @@ public final class PeerVerifier {
     private void require(String name, String address, List<Member> known) {
       String host =
           address.substring(0, Math.max(0, address.lastIndexOf(':'))).replaceAll("[\\[\\]]", "");
-      check(
-          () ->
-              security.requireMember(
-                  credentials,
-                  name,
-                  host,
-                  other -> known.stream().map(Member::name).anyMatch(other::equals)));
+      check(() ->
+          security.requireMember(
+              credentials,
+              name,
+              host,
+              other -> known.stream().map(Member::name).anyMatch(other::equals)));
     }
 
     private void check(Runnable requirement) {

@@ -141,9 +141,8 @@ public final class PortGuard {
           return Action.DISCARD;
         }
         startHandshake(this)
-            .ifPresent(
-                oldest ->
-                    oldest.refuse("more than " + MAX_HANDSHAKES + " TLS handshakes are open"));
+            .ifPresent(oldest ->
+                oldest.refuse("more than " + MAX_HANDSHAKES + " TLS handshakes are open"));
         return Action.START_TLS;
       }
       if (security.mode().acceptsPlaintext()) {

@@ -18,12 +18,11 @@ final class TlsFailures {
         .filter(ExplainingTrustManager.RejectedException.class::isInstance)
         .findFirst()
         .map(Throwable::getMessage)
-        .or(
-            () ->
-                causes.stream()
-                    .filter(SSLException.class::isInstance)
-                    .findFirst()
-                    .map(cause -> explain(String.valueOf(cause.getMessage()))));
+        .or(() ->
+            causes.stream()
+                .filter(SSLException.class::isInstance)
+                .findFirst()
+                .map(cause -> explain(String.valueOf(cause.getMessage()))));
   }
 
   private static String explain(String message) {

@@ -319,10 +319,9 @@ public final class TransportSecurity {
   public Optional<String> mirrorCertificateWarning() {
     return Optional.ofNullable(certificates)
         .filter(current -> Certificates.isMirror(current.peer().certificate()))
-        .map(
-            _ ->
-                "this node has a mirror certificate, which other members refuse; replace it with a"
-                    + " node certificate (`quorate certs create --renew --node NAME=HOST`)");
+        .map(_ ->
+            "this node has a mirror certificate, which other members refuse; replace it with a"
+                + " node certificate (`quorate certs create --renew --node NAME=HOST`)");
   }
 
   /** Returns the names that make a certificate a node's. Empty if TLS is disabled. */

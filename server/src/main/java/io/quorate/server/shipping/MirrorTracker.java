@@ -180,10 +180,9 @@ public final class MirrorTracker {
     }
     if (!reports.containsKey(id) && reports.size() >= MAX_MIRRORS) {
       reports.values().stream()
-          .filter(
-              it ->
-                  !MirrorReports.isReachable(current(it, now))
-                      || (id.equals(via) && !it.via().equals(it.status().getNodeId())))
+          .filter(it ->
+              !MirrorReports.isReachable(current(it, now))
+                  || (id.equals(via) && !it.via().equals(it.status().getNodeId())))
           .max(Comparator.comparingLong(it -> now - it.contactNanos()))
           .ifPresent(it -> forget(it.status().getNodeId()));
       if (reports.size() >= MAX_MIRRORS) {

@@ -52,13 +52,12 @@ final class PendingReadIndexes {
         Deadline.ofRequest(request.getTimeoutMs()).orEarlier(Deadline.after(MAX_TIMEOUT));
     CompletableFuture<TailReadIndexReply> reply =
         CompletableFuture.completedFuture(request.getConsistency())
-            .thenCompose(
-                level -> {
-                  if (!LEVELS.contains(level)) {
-                    throw RequestException.invalid("no read index is needed for " + level);
-                  }
-                  return upstream.readIndex(level, deadline);
-                });
+            .thenCompose(level -> {
+              if (!LEVELS.contains(level)) {
+                throw RequestException.invalid("no read index is needed for " + level);
+              }
+              return upstream.readIndex(level, deadline);
+            });
     boolean added = pending.offer(new Pending(request.getId(), deadline, reply));
     NodeThreads.whenDone(reply, (_, _) -> onResolved.run());
     return added;

@@ -61,11 +61,9 @@ record TracedKv(KvApi api, Tracer tracer, boolean startsTraces) implements Write
         new ArrayList<>(
             AsyncCalls.callAll(
                 writes.size(), () -> api.writes().writeAll(passed, traced, replyExecutor)));
-    sampled.forEach(
-        (i, span) ->
-            replies.set(
-                i,
-                replies.get(i).whenComplete((reply, failure) -> endWrite(span, reply, failure))));
+    sampled.forEach((i, span) ->
+        replies.set(
+            i, replies.get(i).whenComplete((reply, failure) -> endWrite(span, reply, failure))));
     return replies;
   }
 
@@ -126,11 +124,9 @@ record TracedKv(KvApi api, Tracer tracer, boolean startsTraces) implements Write
     }
     RequestContext traced = context.withTrace(new BatchTrace(tracer, byContext));
     var replies = new ArrayList<>(AsyncCalls.callAll(reads.size(), () -> serve.apply(traced)));
-    sampled.forEach(
-        (i, span) ->
-            replies.set(
-                i,
-                replies.get(i).whenComplete((_, failure) -> span.end(System.nanoTime(), failure))));
+    sampled.forEach((i, span) ->
+        replies.set(
+            i, replies.get(i).whenComplete((_, failure) -> span.end(System.nanoTime(), failure))));
     return replies;
   }
 

@@ -171,11 +171,10 @@ class BackupSchedulerPollTest {
     var cleanUp = new CountDownLatch(1);
     var scheduler = scheduler("");
     scheduler.start();
-    scheduler.execute(
-        () -> {
-          started.countDown();
-          Uninterruptibles.awaitUninterruptibly(cleanUp);
-        });
+    scheduler.execute(() -> {
+      started.countDown();
+      Uninterruptibles.awaitUninterruptibly(cleanUp);
+    });
     started.await();
     Thread closer = Thread.ofPlatform().start(scheduler::close);
     try {

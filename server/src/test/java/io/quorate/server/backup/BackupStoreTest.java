@@ -93,12 +93,11 @@ class BackupStoreTest {
     var done = new AtomicBoolean();
     Thread writer =
         Thread.ofPlatform()
-            .start(
-                () -> {
-                  for (int i = 0; !done.get(); i++) {
-                    node.put("key" + i % 5000, "written as number " + i);
-                  }
-                });
+            .start(() -> {
+              for (int i = 0; !done.get(); i++) {
+                node.put("key" + i % 5000, "written as number " + i);
+              }
+            });
     try {
       for (int i = 0; i < UNDER_LOAD; i++) {
         BackupManifest backup = backup().backup();
@@ -512,10 +511,9 @@ class BackupStoreTest {
     assertTrue(backup().copiedBytes() < backup.sizeBytes() / 10, "copied again");
     assertTrue(plain.list().getFirst().problem().contains("no key was given"));
     assertTrue(
-        failure(
-                () ->
-                    new BackupFinder(plain)
-                        .newest("--id " + backup.id(), entry -> entry.id().equals(backup.id())))
+        failure(() ->
+                new BackupFinder(plain)
+                    .newest("--id " + backup.id(), entry -> entry.id().equals(backup.id())))
             .error()
             .getMessage()
             .contains("no key was given"));

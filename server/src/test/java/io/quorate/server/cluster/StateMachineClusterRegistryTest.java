@@ -23,12 +23,11 @@ class StateMachineClusterRegistryTest {
     assertEquals(Map.of(), intact.nodes());
     assertEquals(List.of(), intact.elections(1));
     var replaced =
-        new StateMachineClusterRegistry(
-            () -> {
-              var view = engine.view();
-              engine.close();
-              return view;
-            });
+        new StateMachineClusterRegistry(() -> {
+          var view = engine.view();
+          engine.close();
+          return view;
+        });
     var failure = assertThrows(RequestException.class, replaced::nodes);
     assertEquals(ErrorCode.UNAVAILABLE, failure.error().getCode());
   }

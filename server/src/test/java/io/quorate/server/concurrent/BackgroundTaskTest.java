@@ -52,11 +52,10 @@ class BackgroundTaskTest {
   void wakeupsDuringARunCauseOneMoreRun() {
     var leave = new CountDownLatch(1);
     BackgroundTask task =
-        ticker.newTask(
-            () -> {
-              runs.incrementAndGet();
-              leave.await();
-            });
+        ticker.newTask(() -> {
+          runs.incrementAndGet();
+          leave.await();
+        });
     task.wake();
     await().until(() -> runs.get() == 1);
     task.wake();
@@ -89,11 +88,10 @@ class BackgroundTaskTest {
   @Test
   void aFailingTaskIsRetriedAndDoesNotStopTheOthers() {
     ticker
-        .newTask(
-            () -> {
-              runs.incrementAndGet();
-              throw new IllegalStateException("injected");
-            })
+        .newTask(() -> {
+          runs.incrementAndGet();
+          throw new IllegalStateException("injected");
+        })
         .wake();
     awaitTicks();
     await().until(() -> runs.get() > 1);
@@ -117,11 +115,10 @@ class BackgroundTaskTest {
   void closeWaitsForTheRunningTaskAndStopsFurtherRuns() throws InterruptedException {
     var leave = new CountDownLatch(1);
     BackgroundTask task =
-        ticker.newTask(
-            () -> {
-              runs.incrementAndGet();
-              leave.await();
-            });
+        ticker.newTask(() -> {
+          runs.incrementAndGet();
+          leave.await();
+        });
     task.every(SHORT);
     await().until(() -> runs.get() == 1);
     Thread closer = Thread.ofPlatform().start(task::close);

@@ -31,17 +31,16 @@ public final class ColdReads implements AutoCloseable {
     var asleep = new CountDownLatch(processors);
     for (int i = 0; i < processors; i++) {
       threads.add(
-          Thread.startVirtualThread(
-              () -> {
-                asleep.countDown();
-                try {
-                  for (int step = 0; step < 3000 && !closed; step++) {
-                    int _ = (int) sleep.invokeExact(10_000);
-                  }
-                } catch (Throwable e) {
-                  throw new AssertionError(e);
-                }
-              }));
+          Thread.startVirtualThread(() -> {
+            asleep.countDown();
+            try {
+              for (int step = 0; step < 3000 && !closed; step++) {
+                int _ = (int) sleep.invokeExact(10_000);
+              }
+            } catch (Throwable e) {
+              throw new AssertionError(e);
+            }
+          }));
     }
     asleep.await();
   }

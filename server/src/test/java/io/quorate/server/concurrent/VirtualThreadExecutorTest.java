@@ -20,12 +20,11 @@ class VirtualThreadExecutorTest {
     var tasks = new VirtualThreadExecutor("test-");
     var waiting = new CompletableFuture<Thread>();
     var uncaught = new CompletableFuture<Throwable>();
-    tasks.execute(
-        () -> {
-          Thread.currentThread().setUncaughtExceptionHandler((_, e) -> uncaught.complete(e));
-          waiting.complete(Thread.currentThread());
-          BlockingWaits.until(() -> false, Deadline.after(Duration.ofMinutes(1)));
-        });
+    tasks.execute(() -> {
+      Thread.currentThread().setUncaughtExceptionHandler((_, e) -> uncaught.complete(e));
+      waiting.complete(Thread.currentThread());
+      BlockingWaits.until(() -> false, Deadline.after(Duration.ofMinutes(1)));
+    });
     Thread thread = waiting.get(10, TimeUnit.SECONDS);
     tasks.close();
     assertTrue(thread.join(Duration.ofSeconds(10)));
@@ -37,12 +36,11 @@ class VirtualThreadExecutorTest {
     var started = new CompletableFuture<Thread>();
     var uncaught = new CompletableFuture<Throwable>();
     try (var tasks = new VirtualThreadExecutor("test-")) {
-      tasks.execute(
-          () -> {
-            Thread.currentThread().setUncaughtExceptionHandler((_, e) -> uncaught.complete(e));
-            started.complete(Thread.currentThread());
-            throw RequestException.unavailable("this node has halted");
-          });
+      tasks.execute(() -> {
+        Thread.currentThread().setUncaughtExceptionHandler((_, e) -> uncaught.complete(e));
+        started.complete(Thread.currentThread());
+        throw RequestException.unavailable("this node has halted");
+      });
       assertTrue(started.get(10, TimeUnit.SECONDS).join(Duration.ofSeconds(10)));
     }
     assertFalse(uncaught.isDone());
@@ -53,15 +51,14 @@ class VirtualThreadExecutorTest {
     var tasks = new VirtualThreadExecutor("test-");
     var running = new CountDownLatch(1);
     var interrupted = new CompletableFuture<Boolean>();
-    tasks.execute(
-        () -> {
-          running.countDown();
-          try {
-            new CountDownLatch(1).await();
-          } catch (InterruptedException e) {
-            interrupted.complete(true);
-          }
-        });
+    tasks.execute(() -> {
+      running.countDown();
+      try {
+        new CountDownLatch(1).await();
+      } catch (InterruptedException e) {
+        interrupted.complete(true);
+      }
+    });
     assertTrue(running.await(10, TimeUnit.SECONDS));
     tasks.close();
     assertTrue(interrupted.get(10, TimeUnit.SECONDS));

@@ -210,14 +210,13 @@ class ConfigExplainerTest {
   private static void assertRow(String text, String key, String value, String source) {
     assertTrue(
         text.lines()
-            .anyMatch(
-                line ->
-                    line.matches(
-                        java.util.regex.Pattern.quote(key)
-                            + " +"
-                            + java.util.regex.Pattern.quote(value)
-                            + " +"
-                            + java.util.regex.Pattern.quote(source))),
+            .anyMatch(line ->
+                line.matches(
+                    java.util.regex.Pattern.quote(key)
+                        + " +"
+                        + java.util.regex.Pattern.quote(value)
+                        + " +"
+                        + java.util.regex.Pattern.quote(source))),
         () -> "no row " + key + " " + value + " " + source + " in\n" + text);
   }
 

@@ -343,11 +343,10 @@ class ReplicationConfigTest {
     Map<String, String> environment = new HashMap<>();
     lines
         .lines()
-        .forEach(
-            line -> {
-              int equals = line.indexOf('=');
-              environment.put(line.substring(0, equals), line.substring(equals + 1));
-            });
+        .forEach(line -> {
+          int equals = line.indexOf('=');
+          environment.put(line.substring(0, equals), line.substring(equals + 1));
+        });
     return environment;
   }
 }

@@ -176,19 +176,18 @@ final class Replicas implements AutoCloseable {
       // Trimmed changes are removed from the disk at different times.
       Bytes start =
           family == ColumnFamily.CHANGE ? Keyspace.change(view.firstChange()) : Bytes.EMPTY;
-      return view.read(
-          state -> {
-            state.scan(
-                family,
-                start,
-                Bytes.EMPTY,
-                (key, value) -> {
-                  // The engine holds a thousand keys in memory when it expires or deletes records.
-                  assertTrue(key.size() < 2 * Limits.KEY_BYTES, "a key has " + key.size());
-                  return records.add(key.head(40) + "=" + Arrays.hashCode(value.bytes().array()));
-                });
-            return records;
-          });
+      return view.read(state -> {
+        state.scan(
+            family,
+            start,
+            Bytes.EMPTY,
+            (key, value) -> {
+              // The engine holds a thousand keys in memory when it expires or deletes records.
+              assertTrue(key.size() < 2 * Limits.KEY_BYTES, "a key has " + key.size());
+              return records.add(key.head(40) + "=" + Arrays.hashCode(value.bytes().array()));
+            });
+        return records;
+      });
     }
   }
 

@@ -197,10 +197,9 @@ class AdminCallTest {
   void aFailureAfterTheHandlerReportsThatTheCallWasApplied() {
     var call =
         AdminCall.of(METHOD, Rule.UNCONFIRMED_ADMIN)
-            .after(
-                (_, _, _) -> {
-                  throw RequestException.unavailable("b is not serving");
-                })
+            .after((_, _, _) -> {
+              throw RequestException.unavailable("b is not serving");
+            })
             .onLeader((_, request, _) -> request);
     var context = RequestContext.internal(Deadline.DEFAULT);
     Error error =
@@ -255,16 +254,15 @@ class AdminCallTest {
 
   /** Calls a method that responds with DATA_LOSS if the server lets the call through. */
   private <Q, A> Status.Code reach(GrpcServer server, MethodDescriptor<Q, A> method) {
-    server.add(
-        () ->
-            ServerServiceDefinition.builder(Objects.requireNonNull(method.getServiceName()))
-                .addMethod(
-                    method,
-                    (call, _) -> {
-                      call.close(Status.DATA_LOSS, new Metadata());
-                      return new ServerCall.Listener<>() {};
-                    })
-                .build());
+    server.add(() ->
+        ServerServiceDefinition.builder(Objects.requireNonNull(method.getServiceName()))
+            .addMethod(
+                method,
+                (call, _) -> {
+                  call.close(Status.DATA_LOSS, new Metadata());
+                  return new ServerCall.Listener<>() {};
+                })
+            .build());
     Q request = method.parseRequest(InputStream.nullInputStream());
     Executable call =
         () ->

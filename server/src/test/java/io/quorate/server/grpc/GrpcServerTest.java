@@ -59,15 +59,13 @@ class GrpcServerTest {
   void healthWatchesAreLimitedAndLeaveRoomForChecks() {
     try (var server = new TestGrpcServer(new ClientLimits(5, 5));
         var watches = Context.current().withCancellation()) {
-      watches.run(
-          () -> {
-            var failure =
-                assertThrows(
-                    StatusRuntimeException.class,
-                    () -> IntStream.range(0, 100).forEach(_ -> watchHealth(server, "")));
-            assertEquals(
-                ErrorCode.OVERLOADED, GrpcErrorMapper.fromStatus(failure).error().getCode());
-          });
+      watches.run(() -> {
+        var failure =
+            assertThrows(
+                StatusRuntimeException.class,
+                () -> IntStream.range(0, 100).forEach(_ -> watchHealth(server, "")));
+        assertEquals(ErrorCode.OVERLOADED, GrpcErrorMapper.fromStatus(failure).error().getCode());
+      });
       assertEquals(ServingStatus.NOT_SERVING, health(server, ""));
       watches.cancel(null);
       await().ignoreExceptions().untilAsserted(() -> watchHealth(server, ""));

@@ -103,11 +103,10 @@ class OpenCallLimitTest {
     int before = started.get();
     await()
         .pollInterval(Duration.ofMillis(1))
-        .until(
-            () -> {
-              var _ = call(greedy, admin);
-              return started.get() >= before + limit - 1;
-            });
+        .until(() -> {
+          var _ = call(greedy, admin);
+          return started.get() >= before + limit - 1;
+        });
     assertFalse(ofOtherClient.isDone() || ofOtherKind.isDone());
   }
 
@@ -148,11 +147,10 @@ class OpenCallLimitTest {
     // The stream carries other requests too, once its client has room for it.
     readReply.complete(ReadReply.getDefaultInstance());
     await()
-        .until(
-            () -> {
-              stream.send(TestGrpcServer.write(3));
-              return stream.replies().stream().anyMatch(it -> it.getId() == 3 && it.hasWrite());
-            });
+        .until(() -> {
+          stream.send(TestGrpcServer.write(3));
+          return stream.replies().stream().anyMatch(it -> it.getId() == 3 && it.hasWrite());
+        });
   }
 
   private List<? extends Future<?>> open(int count, Channel channel, boolean admin) {

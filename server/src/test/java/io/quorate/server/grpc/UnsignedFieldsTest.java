@@ -76,19 +76,18 @@ class UnsignedFieldsTest {
     var marshaller = ProtoUtils.<Message>marshaller(DynamicMessage.getDefaultInstance(type));
     var dynamic = method.toBuilder(marshaller, RequestDecoder.ENCODED).build();
     Map<Message, String> requests = extremes(type, new HashSet<>());
-    requests.forEach(
-        (request, message) -> {
-          var failure =
-              assertThrows(
-                  StatusRuntimeException.class,
-                  () ->
-                      ClientCalls.blockingUnaryCall(
-                          server.channel, dynamic, CallOptions.DEFAULT, request));
-          Error error = GrpcErrorMapper.fromStatus(failure).error();
-          assertEquals(message, error.getMessage(), method.getFullMethodName());
-          assertEquals(ErrorCode.INVALID_ARGUMENT, error.getCode());
-          assertEquals(Outcome.NOT_APPLIED, error.getOutcome());
-        });
+    requests.forEach((request, message) -> {
+      var failure =
+          assertThrows(
+              StatusRuntimeException.class,
+              () ->
+                  ClientCalls.blockingUnaryCall(
+                      server.channel, dynamic, CallOptions.DEFAULT, request));
+      Error error = GrpcErrorMapper.fromStatus(failure).error();
+      assertEquals(message, error.getMessage(), method.getFullMethodName());
+      assertEquals(ErrorCode.INVALID_ARGUMENT, error.getCode());
+      assertEquals(Outcome.NOT_APPLIED, error.getOutcome());
+    });
     return requests.size();
   }
 

@@ -49,11 +49,10 @@ class DiskProbeTest {
   private static void checkUntil(DiskProbe probe, BooleanSupplier condition) {
     await()
         .pollInterval(ofMillis(10))
-        .until(
-            () -> {
-              probe.check(TIMEOUT);
-              return condition.getAsBoolean();
-            });
+        .until(() -> {
+          probe.check(TIMEOUT);
+          return condition.getAsBoolean();
+        });
   }
 
   @Test

@@ -55,12 +55,11 @@ class WatchdogTest {
   private void startWorker(Runnable task, Thread.State state) {
     Thread worker =
         Thread.ofPlatform()
-            .start(
-                () -> {
-                  work.begin();
-                  task.run();
-                  work.end();
-                });
+            .start(() -> {
+              work.begin();
+              task.run();
+              work.end();
+            });
     await().until(() -> work.thread() != null && worker.getState() == state);
   }
 
@@ -68,13 +67,12 @@ class WatchdogTest {
     var locked = new CountDownLatch(1);
     Thread holder =
         Thread.ofPlatform()
-            .start(
-                () -> {
-                  synchronized (lock) {
-                    locked.countDown();
-                    owner.run();
-                  }
-                });
+            .start(() -> {
+              synchronized (lock) {
+                locked.countDown();
+                owner.run();
+              }
+            });
     await().until(() -> locked.getCount() == 0 && holder.getState() == ownerState);
     startWorker(
         () -> {

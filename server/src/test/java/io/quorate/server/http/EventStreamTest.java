@@ -124,10 +124,9 @@ class EventStreamTest {
       streams.getFirst().send(() -> LARGE_PUT);
       streams
           .getFirst()
-          .send(
-              () -> {
-                throw RequestException.of(ErrorCode.ROLLED_BACK, Outcome.NOT_APPLIED, "lost");
-              });
+          .send(() -> {
+            throw RequestException.of(ErrorCode.ROLLED_BACK, Outcome.NOT_APPLIED, "lost");
+          });
       assertEquals("é\n".repeat(1 << 17), events.nextChange().get("value").asText());
       assertEquals("ROLLED_BACK", events.next().get("code").asText());
       assertTrue(events.isAtEnd());
@@ -182,11 +181,10 @@ class EventStreamTest {
   void aWatchEndsWhenItsClientLeaves() throws Exception {
     new EventReader(http, watch()).close();
     await()
-        .until(
-            () -> {
-              streams.getFirst().send(() -> PROGRESS);
-              return streams.getFirst().closed;
-            });
+        .until(() -> {
+          streams.getFirst().send(() -> PROGRESS);
+          return streams.getFirst().closed;
+        });
     var head = watch().method("HEAD", BodyPublishers.noBody()).build();
     assertEquals(200, http.send(head, BodyHandlers.discarding()).statusCode());
     assertTrue(streams.getLast().closed);

@@ -129,15 +129,14 @@ class HttpServerTest {
       await()
           .pollInterval(FakeNode.CLIENT_TIMEOUT.dividedBy(20))
           .atMost(FakeNode.CLIENT_TIMEOUT.multipliedBy(10))
-          .until(
-              () -> {
-                try {
-                  socket.getOutputStream().write('x');
-                  return false;
-                } catch (IOException e) {
-                  return true;
-                }
-              });
+          .until(() -> {
+            try {
+              socket.getOutputStream().write('x');
+              return false;
+            } catch (IOException e) {
+              return true;
+            }
+          });
     }
   }
 
@@ -234,13 +233,12 @@ class HttpServerTest {
     var done = new AtomicBoolean();
     try {
       for (int i = 0; i < processors; i++) {
-        Thread.startVirtualThread(
-            () -> {
-              busy.countDown();
-              while (!done.get()) {
-                Thread.onSpinWait();
-              }
-            });
+        Thread.startVirtualThread(() -> {
+          busy.countDown();
+          while (!done.get()) {
+            Thread.onSpinWait();
+          }
+        });
       }
       busy.await();
       var response =

@@ -66,12 +66,10 @@ class HttpThreadsTest {
       List<WriteRequest> writes, RequestContext context, Executor replyExecutor) {
     wroteOnSelector =
         StackWalker.getInstance()
-            .walk(
-                frames ->
-                    frames.anyMatch(
-                        frame ->
-                            frame.getClassName().endsWith("ManagedSelector")
-                                || frame.getClassName().endsWith("AdaptiveExecutionStrategy")));
+            .walk(frames ->
+                frames.anyMatch(frame ->
+                    frame.getClassName().endsWith("ManagedSelector")
+                        || frame.getClassName().endsWith("AdaptiveExecutionStrategy")));
     replyExecutors.add(replyExecutor);
     return keys.writeAll(writes, context, replyExecutor);
   }
@@ -86,10 +84,8 @@ class HttpThreadsTest {
     }
     await().until(() -> keys.writes.size() == 50);
     await()
-        .until(
-            () ->
-                Thread.getAllStackTraces().values().stream()
-                    .noneMatch(HttpThreadsTest::isInExchange));
+        .until(() ->
+            Thread.getAllStackTraces().values().stream().noneMatch(HttpThreadsTest::isInExchange));
     // The proposer completes the writes of an entry in one task for each distinct executor.
     assertEquals(1, replyExecutors.size());
 

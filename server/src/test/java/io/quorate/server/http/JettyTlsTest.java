@@ -149,16 +149,15 @@ class JettyTlsTest {
     slow.getOutputStream().write("GET /".getBytes(US_ASCII));
     await()
         .atMost(LONG_TIMEOUT)
-        .until(
-            () -> {
-              assertServed(busy);
-              try {
-                slow.getOutputStream().write('a');
-                return false;
-              } catch (IOException closed) {
-                return true;
-              }
-            });
+        .until(() -> {
+          assertServed(busy);
+          try {
+            slow.getOutputStream().write('a');
+            return false;
+          } catch (IOException closed) {
+            return true;
+          }
+        });
     assertServed(busy);
   }
 

@@ -348,14 +348,13 @@ class KeyRoutesTest {
     var response = client.sendAsync(request("/kv/del/k").DELETE().build(), BodyHandlers.ofString());
     await().until(() -> !keys.writes.isEmpty());
     var drained =
-        CompletableFuture.runAsync(
-            () -> {
-              try {
-                server.drain(Duration.ofMinutes(1));
-              } catch (InterruptedException e) {
-                throw new IllegalStateException(e);
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          try {
+            server.drain(Duration.ofMinutes(1));
+          } catch (InterruptedException e) {
+            throw new IllegalStateException(e);
+          }
+        });
     await().until(() -> send(request("/kv/get/k")).statusCode() == 503);
     assertTrue(!drained.isDone());
     keys.pending.complete(null);

@@ -138,10 +138,9 @@ class ParameterNamesTest {
 
   private static List<Route<?, ?>> routes() {
     var locks =
-        new LockRoutes(
-            () -> {
-              throw new AssertionError("no route is called");
-            });
+        new LockRoutes(() -> {
+          throw new AssertionError("no route is called");
+        });
     return Stream.of(
             KeyRoutes.all(),
             TransactionRoutes.all(),

@@ -66,11 +66,10 @@ class StalledUploadTest {
     String large = put("large", "v".repeat(BODY_BYTES - 100));
     await()
         .atMost(Duration.ofSeconds(20))
-        .until(
-            () -> {
-              client.connect(incomplete);
-              return first.getInputStream().available() > 0;
-            });
+        .until(() -> {
+          client.connect(incomplete);
+          return first.getInputStream().available() > 0;
+        });
     assertEquals(503, status(first));
     await().until(() -> status(client.connect(large)) == 200);
   }

@@ -109,11 +109,10 @@ class MetricsTest {
             "1.5",
             "connected",
             "1.0")
-        .forEach(
-            (name, value) ->
-                assertSample(
-                    "quorate_replication_" + name + "{cluster=\"shop\",node=\"n1\",peer=\"n2\"}",
-                    value));
+        .forEach((name, value) ->
+            assertSample(
+                "quorate_replication_" + name + "{cluster=\"shop\",node=\"n1\",peer=\"n2\"}",
+                value));
     assertSample("quorate_replication_connected{cluster=\"shop\",node=\"n1\",peer=\"n3\"}", "0.0");
     assertSample("quorate_replication_sent_bytes_total" + TAGS, "4096.0");
     assertSample(
@@ -234,11 +233,10 @@ class MetricsTest {
     Map<String, Double> before = values();
     WeakReference<Object> garbage = new WeakReference<>(new Object());
     await()
-        .until(
-            () -> {
-              System.gc();
-              return garbage.get() == null;
-            });
+        .until(() -> {
+          System.gc();
+          return garbage.get() == null;
+        });
     assertEquals(before, values());
     value.set(70);
     assertEquals(

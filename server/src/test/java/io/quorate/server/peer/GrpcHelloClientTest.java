@@ -87,10 +87,9 @@ class GrpcHelloClientTest {
   @Test
   void anInvalidAddressFailsTheFutureInsteadOfThrowing() {
     var client =
-        new GrpcHelloClient(
-            address -> {
-              throw new IllegalArgumentException("not an address: " + address);
-            });
+        new GrpcHelloClient(address -> {
+          throw new IllegalArgumentException("not an address: " + address);
+        });
     failure(client.hello("?", HelloRequest.getDefaultInstance(), TIMEOUT));
   }
 }

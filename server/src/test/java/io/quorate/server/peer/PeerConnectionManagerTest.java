@@ -273,12 +273,11 @@ class PeerConnectionManagerTest {
     List<Thread> senders = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       senders.add(
-          Thread.startVirtualThread(
-              () -> {
-                for (int n = 0; n < perThread; n++) {
-                  responses.add(send(WRITE));
-                }
-              }));
+          Thread.startVirtualThread(() -> {
+            for (int n = 0; n < perThread; n++) {
+              responses.add(send(WRITE));
+            }
+          }));
     }
     for (Thread sender : senders) {
       sender.join();
@@ -418,11 +417,10 @@ class PeerConnectionManagerTest {
           connections.request(
               "b", WRITE, clock.after(Duration.ZERO), clock.after(Duration.ofMinutes(1)));
       await()
-          .until(
-              () -> {
-                connections.sweep();
-                return response.isDone();
-              });
+          .until(() -> {
+            connections.sweep();
+            return response.isDone();
+          });
       assertTrue(connectionFailure(response).timedOut());
       assertFalse(connectionFailure(response).sent());
     }

@@ -130,14 +130,13 @@ class UnresponsivePeerTest {
     // The steps are small, so that the peer has many polls in which to respond to a probe.
     await()
         .pollInterval(Duration.ofMillis(10))
-        .until(
-            () -> {
-              if (!response.isDone()) {
-                clock.advance(Duration.ofMillis(25));
-                connections.sweep();
-              }
-              return response.isDone();
-            });
+        .until(() -> {
+          if (!response.isDone()) {
+            clock.advance(Duration.ofMillis(25));
+            connections.sweep();
+          }
+          return response.isDone();
+        });
     ExecutionException failure = assertThrows(ExecutionException.class, response::get);
     return assertInstanceOf(PeerConnectionException.class, failure.getCause());
   }
@@ -168,15 +167,14 @@ class UnresponsivePeerTest {
   private void connectAfter(int rejections) {
     rejectedStreams = rejections;
     await()
-        .until(
-            () -> {
-              // The clock does not advance during the first handshake, which may be slow.
-              if (connections.isBroken("b")) {
-                clock.advance(Duration.ofMillis(50));
-              }
-              connections.sweep();
-              return connections.isUp("b");
-            });
+        .until(() -> {
+          // The clock does not advance during the first handshake, which may be slow.
+          if (connections.isBroken("b")) {
+            clock.advance(Duration.ofMillis(50));
+          }
+          connections.sweep();
+          return connections.isUp("b");
+        });
     assertEquals(rejections + 1, streams.get());
   }
 

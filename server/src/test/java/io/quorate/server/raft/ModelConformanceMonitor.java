@@ -213,10 +213,9 @@ public final class ModelConformanceMonitor {
         .map(Sealed::entered)
         .filter(candidate -> history.includes(ballots.get(candidate.ballot).id()))
         .max(Comparator.comparingLong(candidate -> ballots.get(candidate.ballot).epoch()))
-        .orElseThrow(
-            () ->
-                new AssertionError(
-                    "the new epoch does not descend from the epoch of any sealed member"));
+        .orElseThrow(() ->
+            new AssertionError(
+                "the new epoch does not descend from the epoch of any sealed member"));
   }
 
   /**
@@ -391,14 +390,13 @@ public final class ModelConformanceMonitor {
 
   private List<ModelHistory.TermStart> marks(ModelLog log) {
     List<ModelHistory.TermStart> marks = log.termStarts();
-    marks.replaceAll(
-        mark -> {
-          Ballot ballot = mark.epochStart().ballot();
-          var epochStart =
-              new ModelHistory.EpochStart(
-                  ballot, mark.epochStart().forced(), epoch(ballot).ancestorIds);
-          return new ModelHistory.TermStart(epochStart, mark.term(), mark.first());
-        });
+    marks.replaceAll(mark -> {
+      Ballot ballot = mark.epochStart().ballot();
+      var epochStart =
+          new ModelHistory.EpochStart(
+              ballot, mark.epochStart().forced(), epoch(ballot).ancestorIds);
+      return new ModelHistory.TermStart(epochStart, mark.term(), mark.first());
+    });
     return marks;
   }
 

@@ -15,13 +15,10 @@ class QuorumRulesTest {
   static Stream<Configuration> upToSixReplicas() {
     return IntStream.rangeClosed(2, 7)
         .boxed()
-        .flatMap(
-            members ->
-                IntStream.rangeClosed(1, members)
-                    .mapToObj(
-                        writeQuorum ->
-                            new Configuration(
-                                0, QuorumRules.bit(members) - 1, writeQuorum, false)));
+        .flatMap(members ->
+            IntStream.rangeClosed(1, members)
+                .mapToObj(writeQuorum ->
+                    new Configuration(0, QuorumRules.bit(members) - 1, writeQuorum, false)));
   }
 
   @ParameterizedTest

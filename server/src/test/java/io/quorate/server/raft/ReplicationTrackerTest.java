@@ -36,11 +36,10 @@ class ReplicationTrackerTest {
     Objects.requireNonNull(abandoned.get()).cancel(false);
     var _ = tracker.await(2, false, _ -> false);
     await()
-        .until(
-            () -> {
-              System.gc();
-              return abandoned.get() == null;
-            });
+        .until(() -> {
+          System.gc();
+          return abandoned.get() == null;
+        });
   }
 
   @Test

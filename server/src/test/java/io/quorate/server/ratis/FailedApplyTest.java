@@ -71,12 +71,11 @@ class FailedApplyTest {
   @BeforeEach
   void awaitLeadership() throws Exception {
     var ready = new CountDownLatch(1);
-    replicator.onLeadershipChange(
-        () -> {
-          if (replicator.leadership().ready()) {
-            ready.countDown();
-          }
-        });
+    replicator.onLeadershipChange(() -> {
+      if (replicator.leadership().ready()) {
+        ready.countDown();
+      }
+    });
     replicator.start();
     assertTrue(ready.await(30, TimeUnit.SECONDS));
     // Ratis reports a leader as ready before the leader's first entry has been stored.
@@ -165,11 +164,10 @@ class FailedApplyTest {
     var blocked =
         state
             .awaitApplied(next)
-            .thenRun(
-                () -> {
-                  applying.countDown();
-                  awaitUninterruptibly(resume);
-                });
+            .thenRun(() -> {
+              applying.countDown();
+              awaitUninterruptibly(resume);
+            });
     var _ = replicator.propose(ENTRY);
     assertTrue(applying.await(10, TimeUnit.SECONDS));
     var _ = replicator.propose(ENTRY);
@@ -209,9 +207,8 @@ class FailedApplyTest {
   private static boolean hasThreadIn(String className, String method) {
     return Thread.getAllStackTraces().values().stream()
         .flatMap(Arrays::stream)
-        .anyMatch(
-            frame ->
-                frame.getClassName().equals(className) && frame.getMethodName().equals(method));
+        .anyMatch(frame ->
+            frame.getClassName().equals(className) && frame.getMethodName().equals(method));
   }
 
   private static void awaitUninterruptibly(CountDownLatch latch) {

@@ -64,19 +64,18 @@ class HighWatermarkGateTest {
 
   @Test
   void electedLeaderAppliesItsWritesAtTheSyncQuorumOrInALaterTerm() {
-    gate.require(
-        () ->
-            new SyncQuorum() {
-              @Override
-              public int members() {
-                return 3;
-              }
+    gate.require(() ->
+        new SyncQuorum() {
+          @Override
+          public int members() {
+            return 3;
+          }
 
-              @Override
-              public boolean isMetBy(Set<String> storedOn) {
-                return storedOn.size() >= members();
-              }
-            });
+          @Override
+          public boolean isMetBy(Set<String> storedOn) {
+            return storedOn.size() >= members();
+          }
+        });
     gate.opened(0, Optional.empty());
     replicateTo("a", 4);
     gate.offer(new TermIndex(1, 1), false, null, () -> applied.add(1L));

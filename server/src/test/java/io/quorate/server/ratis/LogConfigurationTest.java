@@ -138,11 +138,9 @@ class LogConfigurationTest {
 
     var info = Objects.requireNonNull(member.division().current()).getInfo();
     await()
-        .until(
-            () ->
-                info.isLeader()
-                    || VoteFile.isStuckCandidate(
-                        Objects.requireNonNull(member.division().current())));
+        .until(() ->
+            info.isLeader()
+                || VoteFile.isStuckCandidate(Objects.requireNonNull(member.division().current())));
     assertEquals(1, info.getCurrentTerm());
   }
 

@@ -100,12 +100,11 @@ class OverlappingAppendsTest {
 
     var reconnected = host.leader("c", 2);
     await("the entries are acknowledged")
-        .until(
-            () -> {
-              // Resend the same entries, because a leader that is not ready yet has no new ones.
-              reconnected.append(0, 1);
-              return reconnected.reply().getResult() == AppendResult.SUCCESS;
-            });
+        .until(() -> {
+          // Resend the same entries, because a leader that is not ready yet has no new ones.
+          reconnected.append(0, 1);
+          return reconnected.reply().getResult() == AppendResult.SUCCESS;
+        });
   }
 
   @Test

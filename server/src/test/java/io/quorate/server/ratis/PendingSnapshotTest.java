@@ -86,13 +86,12 @@ class PendingSnapshotTest implements SnapshotTransfer {
 
   @Override
   public void installStaged() {
-    staged.ifPresent(
-        position -> {
-          try (Engine engine = host.openState()) {
-            engine.advance(position.term(), position.index());
-            engine.flush();
-          }
-        });
+    staged.ifPresent(position -> {
+      try (Engine engine = host.openState()) {
+        engine.advance(position.term(), position.index());
+        engine.flush();
+      }
+    });
   }
 
   private CompletableFuture<TermIndex> beginFetch() throws Exception {

@@ -189,12 +189,11 @@ class RaftServerHostTest {
    */
   private static void awaitOperations(Node node, UUID group, long puts) {
     Awaitility.await()
-        .untilAsserted(
-            () -> {
-              try (var view = Objects.requireNonNull(node.states.get(group)).view()) {
-                assertEquals(1 + puts, view.operations());
-              }
-            });
+        .untilAsserted(() -> {
+          try (var view = Objects.requireNonNull(node.states.get(group)).view()) {
+            assertEquals(1 + puts, view.operations());
+          }
+        });
   }
 
   @Test

@@ -244,9 +244,8 @@ final class SimulatedCluster implements AutoCloseable {
   private void wipe(Node node) {
     if (wipes
         && nodes.stream()
-            .allMatch(
-                member ->
-                    member.replicas().filter(now -> now.members().equals(ids())).isPresent())) {
+            .allMatch(member ->
+                member.replicas().filter(now -> now.members().equals(ids())).isPresent())) {
       node.crash();
       logEvent(node + " is wiped");
       count("wiped nodes");

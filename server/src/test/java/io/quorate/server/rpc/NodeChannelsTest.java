@@ -43,22 +43,20 @@ class NodeChannelsTest {
       // The state differs from READY, so the callback runs at once. It must not run on a transport
       // thread, which the server may need.
       await()
-          .until(
-              () -> {
-                var ran = new CompletableFuture<Boolean>();
-                Thread.startVirtualThread(
-                    () ->
-                        channel.notifyWhenStateChanged(
-                            ConnectivityState.READY,
-                            () -> {
-                              boolean ownThread = Thread.currentThread().isVirtual();
-                              ran.complete(ownThread);
-                              if (ownThread) {
-                                done.join();
-                              }
-                            }));
-                return ran.join();
-              });
+          .until(() -> {
+            var ran = new CompletableFuture<Boolean>();
+            Thread.startVirtualThread(() ->
+                channel.notifyWhenStateChanged(
+                    ConnectivityState.READY,
+                    () -> {
+                      boolean ownThread = Thread.currentThread().isVirtual();
+                      ran.complete(ownThread);
+                      if (ownThread) {
+                        done.join();
+                      }
+                    }));
+            return ran.join();
+          });
       try {
         assertRedialReaches(channels, port);
       } finally {

@@ -188,11 +188,10 @@ class AuthorizerTest {
       policy = Optional.of(POLICY.toBuilder().clearTokens().build());
       assertTrue(rejection(ALICE).startsWith("UNAUTHENTICATED"));
       await()
-          .until(
-              () -> {
-                System.gc();
-                return replaced.get() == null;
-              });
+          .until(() -> {
+            System.gc();
+            return replaced.get() == null;
+          });
 
       assertThrows(RequestException.class, ticket::acceptRequest);
       assertThrows(RequestException.class, watch::poll);
@@ -202,15 +201,14 @@ class AuthorizerTest {
   @Test
   void theNextPageOfCollectionsIsNeverAHiddenName() {
     AuthorizedKv kv =
-        protect(
-            request ->
-                CompletableFuture.completedFuture(
-                    ReadReply.newBuilder()
-                        .setCollections(
-                            request.getListCollections().getPage().isEmpty()
-                                ? page("hidden2", "hidden1", "mine1")
-                                : page("mine3", "hidden2", "mine2"))
-                        .build()));
+        protect(request ->
+            CompletableFuture.completedFuture(
+                ReadReply.newBuilder()
+                    .setCollections(
+                        request.getListCollections().getPage().isEmpty()
+                            ? page("hidden2", "hidden1", "mine1")
+                            : page("mine3", "hidden2", "mine2"))
+                    .build()));
     var list = ReadRequest.newBuilder().setListCollections(ListCollections.getDefaultInstance());
     assertEquals(
         page("mine3", "mine1", "mine2"), kv.read(list.build(), context()).join().getCollections());

@@ -191,11 +191,10 @@ class LogShipperTest {
   private static void awaitReadyChecks(Mirror mirror) {
     int before = mirror.readyChecks.get();
     await()
-        .until(
-            () -> {
-              mirror.stream.onReady();
-              return mirror.readyChecks.get() > before + 2;
-            });
+        .until(() -> {
+          mirror.stream.onReady();
+          return mirror.readyChecks.get() > before + 2;
+        });
   }
 
   @Test

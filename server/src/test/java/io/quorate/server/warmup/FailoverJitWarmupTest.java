@@ -47,12 +47,11 @@ class FailoverJitWarmupTest {
       assertFalse(Files.exists(warmupDirectory));
     }
     Awaitility.await()
-        .untilAsserted(
-            () -> {
-              var left = threads();
-              left.removeAll(before);
-              assertEquals(Set.of(), left, "leaked threads");
-            });
+        .untilAsserted(() -> {
+          var left = threads();
+          left.removeAll(before);
+          assertEquals(Set.of(), left, "leaked threads");
+        });
   }
 
   /** Returns the names of the live threads that the JIT warm-up could have leaked. */

@@ -100,9 +100,8 @@ public final class QuorateVectorStore extends AbstractObservationVectorStore
       }
     } else if (collection
         .describe()
-        .filter(
-            info ->
-                info.options().dimension() > 0 && info.options().metric() == DistanceMetric.COSINE)
+        .filter(info ->
+            info.options().dimension() > 0 && info.options().metric() == DistanceMetric.COSINE)
         .isEmpty()) {
       throw new IllegalStateException(
           "there is no collection \"%s\" with vectors and the cosine metric; create it, or set initializeSchema"
@@ -169,13 +168,12 @@ public final class QuorateVectorStore extends AbstractObservationVectorStore
     var metadata = new HashMap<String, Object>();
     hit.document()
         .metadata()
-        .forEach(
-            (name, value) -> {
-              // Other clients can store nulls, which Spring AI's metadata rejects.
-              if (value != null) {
-                metadata.put(name, value);
-              }
-            });
+        .forEach((name, value) -> {
+          // Other clients can store nulls, which Spring AI's metadata rejects.
+          if (value != null) {
+            metadata.put(name, value);
+          }
+        });
     Object text = metadata.remove(textField);
     metadata.put(DocumentMetadata.DISTANCE.value(), hit.distance());
     return Document.builder()

@@ -145,14 +145,13 @@ class QuorateVectorStoreTest extends BaseVectorStoreTests {
             "a < '%s'", List.of("before"),
             "a IN ['%s']", List.of("instant", "text"),
             "a NIN ['%s']", List.of("before", "later"))
-        .forEach(
-            (filter, expected) -> {
-              for (var time : List.of("2024-01-01T00:00:00Z", "2024-01-01T01:00:00.000+01:00")) {
-                assertThat(ids(store, parser.parse(filter.replace("%s", time))))
-                    .as(filter)
-                    .isEqualTo(expected);
-              }
-            });
+        .forEach((filter, expected) -> {
+          for (var time : List.of("2024-01-01T00:00:00Z", "2024-01-01T01:00:00.000+01:00")) {
+            assertThat(ids(store, parser.parse(filter.replace("%s", time))))
+                .as(filter)
+                .isEqualTo(expected);
+          }
+        });
     store.delete("a < '2024-01-01T00:00:00Z'");
     assertThat(ids(store, parser.parse("a != ''"))).containsExactly("instant", "later", "text");
   }
@@ -196,14 +195,13 @@ class QuorateVectorStoreTest extends BaseVectorStoreTests {
     var request = SearchRequest.builder().query("leader election").similarityThreshold(0.9).build();
     assertThat(store.similaritySearch(request))
         .singleElement()
-        .satisfies(
-            found -> {
-              assertThat(found.getText()).isEqualTo("leader election");
-              assertThat(found.getScore()).isGreaterThan(0.999);
-              assertThat(found.getMetadata())
-                  .containsOnlyKeys("tags", "distance")
-                  .containsEntry("tags", List.of("raft"));
-            });
+        .satisfies(found -> {
+          assertThat(found.getText()).isEqualTo("leader election");
+          assertThat(found.getScore()).isGreaterThan(0.999);
+          assertThat(found.getMetadata())
+              .containsOnlyKeys("tags", "distance")
+              .containsEntry("tags", List.of("raft"));
+        });
   }
 
   @Test

@@ -69,11 +69,10 @@ public final class QuorateAutoConfiguration {
         properties.writeConcern(),
         text -> builder.writeConcern(WriteConcern.parse(text)));
     apply("region", properties.region(), builder::region);
-    MutuallyExclusiveConfigurationPropertiesException.throwIfMultipleNonNullValuesIn(
-        values -> {
-          values.put("quorate.token", properties.token());
-          values.put("quorate.token-file", properties.tokenFile());
-        });
+    MutuallyExclusiveConfigurationPropertiesException.throwIfMultipleNonNullValuesIn(values -> {
+      values.put("quorate.token", properties.token());
+      values.put("quorate.token-file", properties.tokenFile());
+    });
     // The token bypasses apply(), whose error would contain it.
     Optional.ofNullable(properties.token()).ifPresent(builder::token);
     apply("token-file", properties.tokenFile(), file -> builder.tokenFile(Path.of(file)));

@@ -60,38 +60,34 @@ class QuorateAutoConfigurationTest {
   void namesAnInvalidPropertyButNeverPrintsAToken() {
     runner
         .withPropertyValues("quorate.consistency=strongish")
-        .run(
-            context ->
-                assertThat(context).getFailure().hasMessageContaining("quorate.consistency"));
+        .run(context ->
+            assertThat(context).getFailure().hasMessageContaining("quorate.consistency"));
     for (var name : List.of("quorate.timeout", "quorate.health.timeout")) {
       for (var value : List.of("-1s", "0s", "1ns", "25d", Long.MAX_VALUE + "s")) {
         runner
             .withPropertyValues(name + "=" + value)
-            .run(
-                context ->
-                    assertThat(context)
-                        .getFailure()
-                        .hasStackTraceContaining(name)
-                        .hasStackTraceContaining("must be from 1ms to 24d"));
+            .run(context ->
+                assertThat(context)
+                    .getFailure()
+                    .hasStackTraceContaining(name)
+                    .hasStackTraceContaining("must be from 1ms to 24d"));
       }
     }
     runner
         .withPropertyValues("quorate.token=hunter2")
-        .run(
-            context ->
-                assertThat(context)
-                    .getFailure()
-                    .hasMessageContaining("token")
-                    .hasMessageNotContaining("hunter2"));
+        .run(context ->
+            assertThat(context)
+                .getFailure()
+                .hasMessageContaining("token")
+                .hasMessageNotContaining("hunter2"));
   }
 
   @Test
   void keepsTheApplicationsOwnClient() {
     runner
         .withBean("own", QuorateClient.class, () -> QuorateClient.connect("a:1"))
-        .run(
-            context ->
-                assertThat(context).getBeanNames(QuorateClient.class).containsExactly("own"));
+        .run(context ->
+            assertThat(context).getBeanNames(QuorateClient.class).containsExactly("own"));
   }
 
   @Test
@@ -102,12 +98,11 @@ class QuorateAutoConfigurationTest {
                 "io.micrometer",
                 "org.springframework.boot.actuate",
                 "org.springframework.boot.health"))
-        .run(
-            context ->
-                assertThat(context)
-                    .hasSingleBean(QuorateClient.class)
-                    .doesNotHaveBean("quorateHealthIndicator")
-                    .doesNotHaveBean("quorateClientMetrics"));
+        .run(context ->
+            assertThat(context)
+                .hasSingleBean(QuorateClient.class)
+                .doesNotHaveBean("quorateHealthIndicator")
+                .doesNotHaveBean("quorateClientMetrics"));
   }
 
   @Test
@@ -124,28 +119,25 @@ class QuorateAutoConfigurationTest {
             "quorate.endpoints=127.0.0.1:1",
             "quorate.timeout=100ms",
             "quorate.health.timeout=100ms")
-        .run(
-            context -> {
-              var registry = new SimpleMeterRegistry();
-              context.getBean(ClientMetrics.class).bindTo(registry);
-              assertThat(context.getBean(HealthIndicator.class).health().getStatus())
-                  .isEqualTo(Status.DOWN);
-              assertThatThrownBy(
-                      () -> context.getBean(QuorateClient.class).kv().put("key", "value"))
-                  .isInstanceOf(QuorateException.class);
-              await()
-                  .ignoreExceptions()
-                  .untilAsserted(
-                      () ->
-                          assertThat(
-                                  registry
-                                      .get("quorate.client.requests")
-                                      .tag("operation", "put")
-                                      .timer()
-                                      .getId()
-                                      .getTag("error"))
-                              .isNotEqualTo("none"));
-            });
+        .run(context -> {
+          var registry = new SimpleMeterRegistry();
+          context.getBean(ClientMetrics.class).bindTo(registry);
+          assertThat(context.getBean(HealthIndicator.class).health().getStatus())
+              .isEqualTo(Status.DOWN);
+          assertThatThrownBy(() -> context.getBean(QuorateClient.class).kv().put("key", "value"))
+              .isInstanceOf(QuorateException.class);
+          await()
+              .ignoreExceptions()
+              .untilAsserted(() ->
+                  assertThat(
+                          registry
+                              .get("quorate.client.requests")
+                              .tag("operation", "put")
+                              .timer()
+                              .getId()
+                              .getTag("error"))
+                      .isNotEqualTo("none"));
+        });
   }
 
   @Nested
@@ -202,13 +194,12 @@ class QuorateAutoConfigurationTest {
 
     /** The user has no role, because the health check must not need one. */
     private void assertHealthyAs(String user, ApplicationContextRunner application) {
-      application.run(
-          context -> {
-            assertThat(context.getBean(HealthIndicator.class).health().getStatus())
-                .isEqualTo(Status.UP);
-            assertThat(context.getBean(QuorateClient.class).admin().auth().whoAmI().toString())
-                .contains(user);
-          });
+      application.run(context -> {
+        assertThat(context.getBean(HealthIndicator.class).health().getStatus())
+            .isEqualTo(Status.UP);
+        assertThat(context.getBean(QuorateClient.class).admin().auth().whoAmI().toString())
+            .contains(user);
+      });
     }
   }
 }

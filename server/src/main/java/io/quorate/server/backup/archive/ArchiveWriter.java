@@ -247,11 +247,10 @@ final class ArchiveWriter {
       LogBatch batch =
           cursor
               .next(SEGMENT_BYTES)
-              .orElseThrow(
-                  () ->
-                      new IOException(
-                          "the archive ends at %s, which this node has not applied"
-                              .formatted(position)));
+              .orElseThrow(() ->
+                  new IOException(
+                      "the archive ends at %s, which this node has not applied"
+                          .formatted(position)));
       last = !batch.getDigest().isEmpty();
       boolean isTimeDue =
           force || Math.abs(completeUntilMs - writtenAtMs) >= IDLE_INTERVAL.toMillis();

@@ -117,14 +117,13 @@ public final class EncryptedRepository implements Repository {
     SortedMap<String, Long> sizes = new TreeMap<>();
     delegate
         .list(prefix)
-        .forEach(
-            (name, size) -> {
-              if (name.endsWith(suffix)) {
-                sizes.put(
-                    name.substring(0, name.length() - suffix.length()),
-                    BackupCipher.plaintextSize(size));
-              }
-            });
+        .forEach((name, size) -> {
+          if (name.endsWith(suffix)) {
+            sizes.put(
+                name.substring(0, name.length() - suffix.length()),
+                BackupCipher.plaintextSize(size));
+          }
+        });
     return sizes;
   }
 

@@ -107,9 +107,8 @@ final class RepositoryLock implements Closeable {
         all.stream()
             .filter(object -> object.name().equals(name))
             .findAny()
-            .orElseThrow(
-                () ->
-                    new IOException(bucket + " does not list " + name + ", which was just written"))
+            .orElseThrow(() ->
+                new IOException(bucket + " does not list " + name + ", which was just written"))
             .written();
     for (S3Repository.ListedObject other : all) {
       Instant expiry = other.written().plus(TTL);

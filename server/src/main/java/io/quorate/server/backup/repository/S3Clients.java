@@ -144,10 +144,8 @@ final class S3Clients {
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
             .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
-            .overrideConfiguration(
-                all ->
-                    all.retryStrategy(retries(attempts))
-                        .addExecutionInterceptor(new BeforeAttempt()));
+            .overrideConfiguration(all ->
+                all.retryStrategy(retries(attempts)).addExecutionInterceptor(new BeforeAttempt()));
     if (endpoint.isPresent()) {
       return client.endpointOverride(url).forcePathStyle(true).build();
     }
@@ -253,20 +251,17 @@ final class S3Clients {
     return !(failure instanceof NonRetryableException)
         && !isRejectedCertificate(failure)
         && Throwables.getCausalChain(failure).stream()
-            .anyMatch(
-                cause ->
-                    cause instanceof IOException
-                        || cause instanceof RetryableException
-                        || cause instanceof ApiCallAttemptTimeoutException);
+            .anyMatch(cause ->
+                cause instanceof IOException
+                    || cause instanceof RetryableException
+                    || cause instanceof ApiCallAttemptTimeoutException);
   }
 
   /** Returns whether a request failed because the server's certificate was not accepted. */
   static boolean isRejectedCertificate(Throwable failure) {
     return Throwables.getCausalChain(failure).stream()
-        .anyMatch(
-            cause ->
-                cause instanceof CertificateException
-                    || cause instanceof SSLPeerUnverifiedException);
+        .anyMatch(cause ->
+            cause instanceof CertificateException || cause instanceof SSLPeerUnverifiedException);
   }
 
   private static final class BeforeAttempt implements ExecutionInterceptor {

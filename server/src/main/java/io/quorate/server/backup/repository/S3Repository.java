@@ -206,14 +206,13 @@ public final class S3Repository implements Repository {
 
   private Object complete(String key, String id, List<CompletedPart> parts) {
     try {
-      return client.completeMultipartUpload(
-          complete ->
-              complete
-                  .bucket(bucket)
-                  .key(key)
-                  .uploadId(id)
-                  .multipartUpload(upload -> upload.parts(parts))
-                  .overrideConfiguration(this::requireLock));
+      return client.completeMultipartUpload(complete ->
+          complete
+              .bucket(bucket)
+              .key(key)
+              .uploadId(id)
+              .multipartUpload(upload -> upload.parts(parts))
+              .overrideConfiguration(this::requireLock));
     } catch (AwsServiceException e) {
       if (!(e instanceof NoSuchUploadException) && e.statusCode() != NOT_FOUND) {
         throw e;
@@ -293,12 +292,11 @@ public final class S3Repository implements Repository {
         "list objects",
         () ->
             client
-                .listObjectsV2Paginator(
-                    list ->
-                        list.bucket(bucket)
-                            .prefix(prefix + start)
-                            .delimiter("/")
-                            .overrideConfiguration(this::limitListing))
+                .listObjectsV2Paginator(list ->
+                    list.bucket(bucket)
+                        .prefix(prefix + start)
+                        .delimiter("/")
+                        .overrideConfiguration(this::limitListing))
                 .commonPrefixes()
                 .stream()
                 .map(CommonPrefix::prefix)
@@ -313,19 +311,17 @@ public final class S3Repository implements Repository {
         "list objects",
         () ->
             client
-                .listObjectsV2Paginator(
-                    list ->
-                        list.bucket(bucket)
-                            .prefix(prefix + start)
-                            .overrideConfiguration(this::limitListing))
+                .listObjectsV2Paginator(list ->
+                    list.bucket(bucket)
+                        .prefix(prefix + start)
+                        .overrideConfiguration(this::limitListing))
                 .contents()
                 .stream()
-                .map(
-                    object ->
-                        new ListedObject(
-                            object.key().substring(prefix.length()),
-                            object.size(),
-                            object.lastModified()))
+                .map(object ->
+                    new ListedObject(
+                        object.key().substring(prefix.length()),
+                        object.size(),
+                        object.lastModified()))
                 .toList());
   }
 
@@ -335,12 +331,11 @@ public final class S3Repository implements Repository {
       call(
           "delete " + name,
           () ->
-              client.deleteObject(
-                  delete ->
-                      delete
-                          .bucket(bucket)
-                          .key(prefix + name)
-                          .overrideConfiguration(this::requireLock)));
+              client.deleteObject(delete ->
+                  delete
+                      .bucket(bucket)
+                      .key(prefix + name)
+                      .overrideConfiguration(this::requireLock)));
     } catch (IOException e) {
       if (!isNotFound(e)) {
         throw e;

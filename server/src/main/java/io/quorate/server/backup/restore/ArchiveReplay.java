@@ -230,10 +230,9 @@ final class ArchiveReplay implements Closeable {
         Optional<Entry> entry = LogReplayer.decode(shipped);
         decoded.add(() -> entry);
       } catch (UnknownEntryVersionException | InvalidCommandException e) {
-        decoded.add(
-            () -> {
-              throw e;
-            });
+        decoded.add(() -> {
+          throw e;
+        });
       }
     }
     return decoded;

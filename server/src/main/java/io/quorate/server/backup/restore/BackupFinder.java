@@ -47,13 +47,12 @@ public final class BackupFinder {
     return catalog.current().stream()
         .filter(cluster -> latest.filter(cluster::contains).isPresent())
         .max(Comparator.comparingLong(BackupCatalog.Cluster::last))
-        .orElseThrow(
-            () ->
-                RequestException.notFound(
-                    catalog.backups().isEmpty()
-                        ? "there is no backup in %s yet, and the archive cannot be restored without one; `quorate status` shows why a base backup is missing"
-                            .formatted(store.repository())
-                        : "there is no backup on the current timeline in " + store.repository()));
+        .orElseThrow(() ->
+            RequestException.notFound(
+                catalog.backups().isEmpty()
+                    ? "there is no backup in %s yet, and the archive cannot be restored without one; `quorate status` shows why a base backup is missing"
+                        .formatted(store.repository())
+                    : "there is no backup on the current timeline in " + store.repository()));
   }
 
   /**

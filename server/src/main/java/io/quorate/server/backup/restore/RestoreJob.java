@@ -335,11 +335,10 @@ public final class RestoreJob {
       List<Future<?>> reads = new ArrayList<>();
       for (BackupManifest.Content file : backup.files()) {
         reads.add(
-            threads.submit(
-                () -> {
-                  read(file, directory);
-                  return null;
-                }));
+            threads.submit(() -> {
+              read(file, directory);
+              return null;
+            }));
       }
       try {
         long done = 0;

@@ -274,10 +274,9 @@ public final class RestorePlanner {
     return history.head(
         catalog
             .cluster(groupId)
-            .orElseThrow(
-                () ->
-                    RequestException.notFound(
-                        "there is no backup of this cluster in " + store.repository())));
+            .orElseThrow(() ->
+                RequestException.notFound(
+                    "there is no backup of this cluster in " + store.repository())));
   }
 
   /** Returns the plan for an index on a branch, starting from the last backup before it. */

@@ -72,10 +72,8 @@ public record ActivityService(
         missing.stream().sorted().toList(),
         byTime.headMap(complete, true).entrySet().stream()
             .filter(interval -> now - interval.getKey() < window.toMillis())
-            .map(
-                interval ->
-                    summarize(
-                        interval.getKey(), interval.getValue(), nodes.size() + missing.size()))
+            .map(interval ->
+                summarize(interval.getKey(), interval.getValue(), nodes.size() + missing.size()))
             .toList());
   }
 

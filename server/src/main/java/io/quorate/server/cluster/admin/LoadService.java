@@ -53,21 +53,20 @@ public record LoadService(
     int limit = limit(request.getLimit(), TOP_LIMIT);
     Measure measure = Measure.parse(request.getSort());
     return collect(LoadQuery.newBuilder().setTop(request), NodeLoad::getTop, context)
-        .thenApply(
-            parts -> {
-              var report =
-                  LoadReports.top(
-                      parts.reports, measure, all -> visible(all, measure, limit, parts.names));
-              parts.reports.stream()
-                  .flatMap(part -> part.getSlowRequestsList().stream())
-                  .sorted(Comparator.comparingLong(SlowRequest::getTimeMs).reversed())
-                  .limit(limit)
-                  .forEachOrdered(slow -> report.addSlowRequests(visible(slow, parts.names)));
-              LoadReports.dominantClients(parts.reports).stream()
-                  .filter(dominant -> parts.names.allows(dominant.getClient()))
-                  .forEachOrdered(report::addDominantClients);
-              return report.setCoverage(parts.coverage).build();
-            });
+        .thenApply(parts -> {
+          var report =
+              LoadReports.top(
+                  parts.reports, measure, all -> visible(all, measure, limit, parts.names));
+          parts.reports.stream()
+              .flatMap(part -> part.getSlowRequestsList().stream())
+              .sorted(Comparator.comparingLong(SlowRequest::getTimeMs).reversed())
+              .limit(limit)
+              .forEachOrdered(slow -> report.addSlowRequests(visible(slow, parts.names)));
+          LoadReports.dominantClients(parts.reports).stream()
+              .filter(dominant -> parts.names.allows(dominant.getClient()))
+              .forEachOrdered(report::addDominantClients);
+          return report.setCoverage(parts.coverage).build();
+        });
   }
 
   private static LoadRanking visible(
@@ -109,14 +108,13 @@ public record LoadService(
   public CompletableFuture<WatchList> watches(WatchesRequest request, RequestContext context) {
     int limit = validate(request.getClient(), request.getLimit());
     return collect(LoadQuery.newBuilder().setWatches(request), NodeLoad::getWatches, context)
-        .thenApply(
-            parts -> {
-              WatchList.Builder list = LoadReports.watches(parts.reports, limit);
-              list.getTargetsBuilderList().stream()
-                  .filter(group -> !parts.names.allows(group.getTarget()))
-                  .forEach(WatchGroup.Builder::clearTarget);
-              return list.setCoverage(parts.coverage).build();
-            });
+        .thenApply(parts -> {
+          WatchList.Builder list = LoadReports.watches(parts.reports, limit);
+          list.getTargetsBuilderList().stream()
+              .filter(group -> !parts.names.allows(group.getTarget()))
+              .forEach(WatchGroup.Builder::clearTarget);
+          return list.setCoverage(parts.coverage).build();
+        });
   }
 
   /** Checks a request, and returns its limit. */

@@ -126,20 +126,18 @@ public final class Bootstrap {
    */
   private Optional<String> cascadeAdvice() {
     return Optional.ofNullable(primaryAddressReply)
-        .filter(
-            reply ->
-                !profile.intended().equals("witness")
-                    && !reply.getSelf().getIntendedRole().equals("witness"))
+        .filter(reply ->
+            !profile.intended().equals("witness")
+                && !reply.getSelf().getIntendedRole().equals("witness"))
         .filter(reply -> !reply.getLeaderGrpc().isEmpty())
         .filter(reply -> !reply.getLeaderGrpc().equals(reply.getSelf().getGrpc()))
-        .map(
-            reply ->
-                "replication.primary_address (master_address) names the replica %s. This node joined the cluster as a member, and replicates directly from the primary at %s. To cascade from %s instead, start a node that has an empty data directory with `mirror.upstreams: [%s]` in place of replication.role and replication.primary_address"
-                    .formatted(
-                        reply.getSelf().getName(),
-                        reply.getLeaderGrpc(),
-                        reply.getSelf().getName(),
-                        reply.getSelf().getGrpc()));
+        .map(reply ->
+            "replication.primary_address (master_address) names the replica %s. This node joined the cluster as a member, and replicates directly from the primary at %s. To cascade from %s instead, start a node that has an empty data directory with `mirror.upstreams: [%s]` in place of replication.role and replication.primary_address"
+                .formatted(
+                    reply.getSelf().getName(),
+                    reply.getLeaderGrpc(),
+                    reply.getSelf().getName(),
+                    reply.getSelf().getGrpc()));
   }
 
   private GroupSpec discover() throws InterruptedException {
@@ -239,11 +237,10 @@ public final class Bootstrap {
     Optional<String> second =
         formed
             .filter(own -> own.peers().size() == 1)
-            .flatMap(
-                own ->
-                    state
-                        .foreignPeer()
-                        .flatMap(foreignAddress -> findConflictingCluster(own, foreignAddress)));
+            .flatMap(own ->
+                state
+                    .foreignPeer()
+                    .flatMap(foreignAddress -> findConflictingCluster(own, foreignAddress)));
     if (second.isPresent()) {
       return second;
     }
@@ -272,20 +269,18 @@ public final class Bootstrap {
         .map(HelloReply::getSelf)
         .filter(other -> other.getCluster().equals(profile.cluster()))
         .filter(other -> !other.getGroup().getGroupId().equals(own.groupId()))
-        .filter(
-            other ->
-                GroupSpec.of(other.getGroup()).peers().stream()
-                    .anyMatch(peer -> peer.grpc().equals(profile.grpc())))
-        .map(
-            other ->
-                "%s at %s has data of another cluster \"%s\", which lists a member at this node's address, %s. This node started with an empty data directory, found no other members, and bootstrapped its own cluster. To join the other cluster, move %s aside (it holds the only copy of the data written here) and restart this node. If the other cluster is obsolete, stop %s first"
-                    .formatted(
-                        other.getName(),
-                        foreignAddress,
-                        profile.cluster(),
-                        profile.grpc(),
-                        identity.directory(),
-                        other.getName()));
+        .filter(other ->
+            GroupSpec.of(other.getGroup()).peers().stream()
+                .anyMatch(peer -> peer.grpc().equals(profile.grpc())))
+        .map(other ->
+            "%s at %s has data of another cluster \"%s\", which lists a member at this node's address, %s. This node started with an empty data directory, found no other members, and bootstrapped its own cluster. To join the other cluster, move %s aside (it holds the only copy of the data written here) and restart this node. If the other cluster is obsolete, stop %s first"
+                .formatted(
+                    other.getName(),
+                    foreignAddress,
+                    profile.cluster(),
+                    profile.grpc(),
+                    identity.directory(),
+                    other.getName()));
   }
 
   /**
@@ -358,25 +353,22 @@ public final class Bootstrap {
     addresses.forEach(
         (name, address) -> pending.put(name, client.hello(address, request, timeout)));
     Map<String, BootstrapState.TimedReply> response = new TreeMap<>();
-    pending.forEach(
-        (name, reply) ->
-            awaitReply(reply)
-                .filter(helloReply -> isRelevant(name, helloReply))
-                .ifPresent(
-                    helloReply ->
-                        response.put(name, new BootstrapState.TimedReply(helloReply, sentAt))));
+    pending.forEach((name, reply) ->
+        awaitReply(reply)
+            .filter(helloReply -> isRelevant(name, helloReply))
+            .ifPresent(helloReply ->
+                response.put(name, new BootstrapState.TimedReply(helloReply, sentAt))));
     unresolved =
         pending.entrySet().stream()
             .filter(entry -> entry.getValue().state() == Future.State.FAILED)
             .filter(entry -> entry.getValue().exceptionNow() instanceof UnresolvedHostException)
             .map(entry -> addresses.get(entry.getKey()))
             .toList();
-    response.forEach(
-        (name, timed) -> {
-          if (profile.isNameless(name)) {
-            primaryAddressReply = timed.reply();
-          }
-        });
+    response.forEach((name, timed) -> {
+      if (profile.isNameless(name)) {
+        primaryAddressReply = timed.reply();
+      }
+    });
     return response;
   }
 

@@ -134,12 +134,11 @@ public final class BootstrapState {
    */
   synchronized BootstrapDecision decide(Map<String, TimedReply> responses) {
     Map<String, HelloReply> current = new HashMap<>();
-    responses.forEach(
-        (name, response) -> {
-          if (!isOutdated(name, response)) {
-            current.put(name, response.reply());
-          }
-        });
+    responses.forEach((name, response) -> {
+      if (!isOutdated(name, response)) {
+        current.put(name, response.reply());
+      }
+    });
     return switch (BootstrapDecision.decide(profile, identity, current)) {
       case BootstrapDecision.Create(var voters) -> enter(profile.newGroup(groupIds.get(), voters));
       case BootstrapDecision.Enter(var group) -> enter(group);

@@ -98,13 +98,8 @@ public sealed interface DataDirectoryCheck {
     if (!missing.isEmpty()) {
       reason.append("; waiting for ").append(String.join(", ", missing));
     }
-    others.forEach(
-        (id, names) ->
-            reason
-                .append("; ")
-                .append(String.join(", ", names))
-                .append(" reported group ")
-                .append(id));
+    others.forEach((id, names) ->
+        reason.append("; ").append(String.join(", ", names)).append(" reported group ").append(id));
     return reason
         .append(
             ". If this is the wrong directory, correct node.data_dir; if those members are"

@@ -52,12 +52,11 @@ public final class DrainState implements AutoCloseable {
     this.leadershipTransfer = leadershipTransfer;
     this.interval = interval;
     this.task = new BackgroundTask("quorate-drain", this::yieldIfLeading);
-    replicator.onLeadershipChange(
-        () -> {
-          if (draining) {
-            task.wake();
-          }
-        });
+    replicator.onLeadershipChange(() -> {
+      if (draining) {
+        task.wake();
+      }
+    });
   }
 
   public boolean isDraining() {

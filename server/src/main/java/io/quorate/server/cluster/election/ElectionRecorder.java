@@ -203,9 +203,8 @@ public final class ElectionRecorder {
       String before = ElectionHistoryCorrections.leaderBefore(all, election.term());
       ElectionHistoryCorrections.next(all, election.term())
           .filter(next -> !next.from().equals(election.to()) && next.from().equals(before))
-          .ifPresent(
-              next ->
-                  tryCommit(ElectionHistoryCorrections.withPreviousLeader(next, election.to())));
+          .ifPresent(next ->
+              tryCommit(ElectionHistoryCorrections.withPreviousLeader(next, election.to())));
     }
   }
 

@@ -90,12 +90,11 @@ public final class LeadershipLossReporter {
     if (ledTerm != reportingTerm) {
       signals
           .stallInTerm(ledTerm)
-          .ifPresent(
-              stall ->
-                  LOG.info(
-                      "this node was the leader in {} and {}",
-                      TermFormat.format(ledTerm),
-                      stall.cause()));
+          .ifPresent(stall ->
+              LOG.info(
+                  "this node was the leader in {} and {}",
+                  TermFormat.format(ledTerm),
+                  stall.cause()));
       reportingTerm = ledTerm;
       firstAttemptNanos = nanoTime.getAsLong();
     } else if (nanoTime.getAsLong() - firstAttemptNanos > RETRY_TIMEOUT_NANOS) {

@@ -225,10 +225,9 @@ public final class LeadershipTransfer {
     MembershipChanger.requireLeader(replicator);
     targets
         .ineligibilityReason(target)
-        .ifPresent(
-            obstacle -> {
-              throw RequestException.refused(obstacle + promotionAdvice());
-            });
+        .ifPresent(obstacle -> {
+          throw RequestException.refused(obstacle + promotionAdvice());
+        });
   }
 
   /**

@@ -49,10 +49,8 @@ public record RemoteLeaderFailureInvestigator(
         .membership()
         .allVoters()
         .filter(voter -> !voter.equals(self))
-        .forEach(
-            voter ->
-                responses.put(
-                    voter, transport.request(voter, query, Deadline.after(QUERY_TIMEOUT))));
+        .forEach(voter ->
+            responses.put(voter, transport.request(voter, query, Deadline.after(QUERY_TIMEOUT))));
     Map<String, ProbeResult> probes = new HashMap<>();
     if (!former.leader().isEmpty() && !former.leader().equals(self)) {
       addProbe(probes, self, failover.processState(former.leader()));
@@ -70,13 +68,11 @@ public record RemoteLeaderFailureInvestigator(
       }
       response
           .getTermLeadersList()
-          .forEach(
-              termLeader ->
-                  replicator
-                      .elections()
-                      .history()
-                      .onLeaderReported(
-                          new LeaderTerm(termLeader.getTerm(), termLeader.getNodeId())));
+          .forEach(termLeader ->
+              replicator
+                  .elections()
+                  .history()
+                  .onLeaderReported(new LeaderTerm(termLeader.getTerm(), termLeader.getNodeId())));
       if (!answer.getKey().equals(former.leader())) {
         addProbe(probes, answer.getKey(), ProbeResult.of(response.getProbeResult()));
       }
@@ -132,12 +128,11 @@ public record RemoteLeaderFailureInvestigator(
           }
           local
               .lastContactBefore(query.getTerm())
-              .ifPresent(
-                  contact ->
-                      answer
-                          .setContactTerm(contact.term())
-                          .setSinceContactMs((receivedNanos - contact.nanos()) / 1_000_000)
-                          .setOwnTerm(contact.ownTerm()));
+              .ifPresent(contact ->
+                  answer
+                      .setContactTerm(contact.term())
+                      .setSinceContactMs((receivedNanos - contact.nanos()) / 1_000_000)
+                      .setOwnTerm(contact.ownTerm()));
           return answer.build();
         },
         executor);

@@ -88,13 +88,12 @@ public record TransferPreparation(
     for (PeerAddress voter : voters) {
       replies.add(
           request(voter, deadline, deadline)
-              .thenRun(
-                  () -> {
-                    prepared.add(voter.id());
-                    if (membership.isMajority(prepared)) {
-                      majority.complete(true);
-                    }
-                  }));
+              .thenRun(() -> {
+                prepared.add(voter.id());
+                if (membership.isMajority(prepared)) {
+                  majority.complete(true);
+                }
+              }));
     }
     var all = CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new));
     CompletableFuture.anyOf(majority, all.exceptionally(_ -> null)).join();
@@ -120,11 +119,10 @@ public record TransferPreparation(
               .awaitApplied(request.getIndex())
               .orTimeout(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS)
               // A slow target is still better than none.
-              .exceptionallyCompose(
-                  failure ->
-                      failure instanceof TimeoutException
-                          ? CompletableFuture.completedFuture(null)
-                          : CompletableFuture.failedFuture(failure))
+              .exceptionallyCompose(failure ->
+                  failure instanceof TimeoutException
+                      ? CompletableFuture.completedFuture(null)
+                      : CompletableFuture.failedFuture(failure))
               .join();
           return PrepareTransferReply.getDefaultInstance();
         },

@@ -180,12 +180,11 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
   }
 
   private void probeAsync(String peer) {
-    probes.execute(
-        () -> {
-          if (probe(peer) == ProbeResult.EXITED) {
-            onProcessExit(peer);
-          }
-        });
+    probes.execute(() -> {
+      if (probe(peer) == ProbeResult.EXITED) {
+        onProcessExit(peer);
+      }
+    });
   }
 
   private void onProcessExit(String peer) {
@@ -194,14 +193,13 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
   }
 
   private void submit(Runnable event) {
-    events.execute(
-        () -> {
-          try {
-            event.run();
-          } catch (RuntimeException e) {
-            log.error("fast failover failed; falling back to the election timeout", e);
-          }
-        });
+    events.execute(() -> {
+      try {
+        event.run();
+      } catch (RuntimeException e) {
+        log.error("fast failover failed; falling back to the election timeout", e);
+      }
+    });
   }
 
   private boolean follows(String leader, Leadership now) {
@@ -214,12 +212,11 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
    */
   public void onLeadershipIntent(LeadershipIntent intent) {
     if (intent.getTarget().isEmpty()) {
-      submit(
-          () -> {
-            if (replicator.leadership().term() == intent.getTerm()) {
-              onLeaderLost(intent.getNodeId(), true);
-            }
-          });
+      submit(() -> {
+        if (replicator.leadership().term() == intent.getTerm()) {
+          onLeaderLost(intent.getNodeId(), true);
+        }
+      });
     }
   }
 
@@ -231,13 +228,12 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
    * @param onAgreed runs before the election, once a majority has made the same request
    */
   public void onLeaderFault(LeadershipIntent fault, Runnable onAgreed) {
-    submit(
-        () -> {
-          if (replicator.leadership().term() == fault.getTerm()) {
-            replacement = new Replacement(fault, onAgreed);
-            onLeaderLost(fault.getNodeId(), true);
-          }
-        });
+    submit(() -> {
+      if (replicator.leadership().term() == fault.getTerm()) {
+        replacement = new Replacement(fault, onAgreed);
+        onLeaderLost(fault.getNodeId(), true);
+      }
+    });
   }
 
   private boolean isFaulty(String leader, long term) {
@@ -283,28 +279,27 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
 
   /** Handles another member's report that the leader has exited or resigned. */
   public void onLeaderLostReport(String from, LeaderLost report) {
-    submit(
-        () -> {
-          recordSuspicion(
-              new LeaderSuspicion(
-                  new SuccessorRank(
-                      from,
-                      ElectionPriority.of(report.getPriority()),
-                      report.getHasBacklog(),
-                      report.getRecentStartMs()),
-                  report.getLeader(),
-                  report.getTerm(),
-                  new TermIndex(report.getLastTerm(), report.getLastIndex()),
-                  report.getResigned()));
-          if (!report.getResigned()
-              && !suspicions.contains(
-                  replicator.self(), report.getLeader(), report.getTerm(), System.nanoTime())) {
-            // Check the leader's process now, because this node may not have noticed the failure
-            // yet.
-            probeAsync(report.getLeader());
-          }
-          evaluate(report.getLeader(), report.getTerm());
-        });
+    submit(() -> {
+      recordSuspicion(
+          new LeaderSuspicion(
+              new SuccessorRank(
+                  from,
+                  ElectionPriority.of(report.getPriority()),
+                  report.getHasBacklog(),
+                  report.getRecentStartMs()),
+              report.getLeader(),
+              report.getTerm(),
+              new TermIndex(report.getLastTerm(), report.getLastIndex()),
+              report.getResigned()));
+      if (!report.getResigned()
+          && !suspicions.contains(
+              replicator.self(), report.getLeader(), report.getTerm(), System.nanoTime())) {
+        // Check the leader's process now, because this node may not have noticed the failure
+        // yet.
+        probeAsync(report.getLeader());
+      }
+      evaluate(report.getLeader(), report.getTerm());
+    });
   }
 
   private void recordSuspicion(LeaderSuspicion suspicion) {

@@ -224,10 +224,9 @@ public final class JoinService {
       if (other.name().equals(peer.getName())) {
         health
             .replacementBlocker(other)
-            .ifPresent(
-                reason -> {
-                  throw RequestException.refused(reason);
-                });
+            .ifPresent(reason -> {
+              throw RequestException.refused(reason);
+            });
       }
     }
     var _ = LearnerRemovalCheck.replacedBy(replicator, health, PeerAddress.of(peer));

@@ -44,9 +44,8 @@ final class LearnerPromotionCheck {
     }
     Optional<PeerAddress> sameNameVoter =
         membership.peers().stream()
-            .filter(
-                other ->
-                    membership.voters().contains(other.id()) && other.name().equals(peer.name()))
+            .filter(other ->
+                membership.voters().contains(other.id()) && other.name().equals(peer.name()))
             .findFirst();
     Set<String> replaced = sameNameVoter.map(PeerAddress::id).map(Set::of).orElse(Set.of());
     Target target = Target.without(membership, replaced).plusVoter(peer);

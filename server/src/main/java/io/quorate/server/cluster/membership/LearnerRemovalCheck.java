@@ -78,11 +78,8 @@ final class LearnerRemovalCheck {
     Membership membership = replicator.membership();
     Set<String> unaware =
         now.members().stream()
-            .filter(
-                id ->
-                    leaving.contains(id)
-                        || membership.peer(id).isEmpty()
-                        || !health.isResponsive(id))
+            .filter(id ->
+                leaving.contains(id) || membership.peer(id).isEmpty() || !health.isResponsive(id))
             .collect(Collectors.toSet());
     return QuorumCalculator.canStartEpoch(List.of(now), unaware) ? unaware : Set.of();
   }

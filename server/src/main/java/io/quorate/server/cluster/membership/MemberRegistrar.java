@@ -158,10 +158,9 @@ public final class MemberRegistrar {
         continue;
       }
       setIntendedRole(voter, "voter")
-          .ifPresent(
-              proposal ->
-                  BlockingWaits.result(
-                      proposal, deadline, Outcome.UNKNOWN, "recording the intended voters"));
+          .ifPresent(proposal ->
+              BlockingWaits.result(
+                  proposal, deadline, Outcome.UNKNOWN, "recording the intended voters"));
     }
   }
 

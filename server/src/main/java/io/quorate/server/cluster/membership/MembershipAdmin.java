@@ -71,11 +71,10 @@ public final class MembershipAdmin {
     Identity peer =
         health
             .hello(address)
-            .orElseThrow(
-                () ->
-                    RequestException.refused(
-                        "no response from %s; check that the node is running and that this is its gRPC port, and look for TLS errors in its log"
-                            .formatted(address)))
+            .orElseThrow(() ->
+                RequestException.refused(
+                    "no response from %s; check that the node is running and that this is its gRPC port, and look for TLS errors in its log"
+                        .formatted(address)))
             .getSelf();
     registration.checkWitness(peer);
     String role = intendedRole(peer, requestedRole);
@@ -331,13 +330,12 @@ public final class MembershipAdmin {
     Optional<ReplicaSet> replicas =
         replicator
             .replicas()
-            .filter(
-                now ->
-                    Stream.of(target.voters(), target.learners())
-                            .flatMap(Collection::stream)
-                            .filter(peer -> now.members().contains(peer.id()))
-                            .count()
-                        < now.writeQuorum());
+            .filter(now ->
+                Stream.of(target.voters(), target.learners())
+                        .flatMap(Collection::stream)
+                        .filter(peer -> now.members().contains(peer.id()))
+                        .count()
+                    < now.writeQuorum());
     if (replicas.isPresent()) {
       throw RequestException.refused(
           "mode %s requires every write on %d members, so without this member writes would block until another replica joins. Add a replica first, start the primary with replication.mode async, or use --force to remove it anyway"
@@ -356,20 +354,18 @@ public final class MembershipAdmin {
     if (!force) {
       requireWriteQuorum(target);
       LearnerPromotionCheck.missingQuorumReason(membership, target, health, Set.of())
-          .ifPresent(
-              reason -> {
-                throw RequestException.refused(reason + "; use --force to try anyway");
-              });
+          .ifPresent(reason -> {
+            throw RequestException.refused(reason + "; use --force to try anyway");
+          });
     }
   }
 
   private void setIntendedRole(String id, String intended, Deadline deadline) {
     registration
         .setIntendedRole(id, intended)
-        .ifPresent(
-            proposal ->
-                BlockingWaits.result(
-                    proposal, deadline, Outcome.UNKNOWN, "recording the intended role"));
+        .ifPresent(proposal ->
+            BlockingWaits.result(
+                proposal, deadline, Outcome.UNKNOWN, "recording the intended role"));
   }
 
   private boolean isNonMember(String id) {

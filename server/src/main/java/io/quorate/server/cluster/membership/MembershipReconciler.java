@@ -354,13 +354,12 @@ public final class MembershipReconciler implements AutoCloseable {
         .entries()
         .filter(entry -> membership.peer(entry.id()).isEmpty())
         .filter(entry -> !expected.containsKey(entry.id()))
-        .forEach(
-            entry ->
-                BlockingWaits.result(
-                    proposals.propose(new ForgetNode(entry.id(), !entry.joining())),
-                    Deadline.after(Deadline.DEFAULT),
-                    Outcome.UNKNOWN,
-                    "unregistering " + entry.name()));
+        .forEach(entry ->
+            BlockingWaits.result(
+                proposals.propose(new ForgetNode(entry.id(), !entry.joining())),
+                Deadline.after(Deadline.DEFAULT),
+                Outcome.UNKNOWN,
+                "unregistering " + entry.name()));
   }
 
   @Override

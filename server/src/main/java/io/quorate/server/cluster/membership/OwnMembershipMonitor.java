@@ -91,9 +91,8 @@ public final class OwnMembershipMonitor implements AutoCloseable {
     Optional<HelloReply> member = findMemberWithLeader();
     boolean listed =
         member
-            .map(
-                response ->
-                    GroupSpec.of(response.getSelf().getGroup()).peer(replicator.self()).isPresent())
+            .map(response ->
+                GroupSpec.of(response.getSelf().getGroup()).peer(replicator.self()).isPresent())
             .orElse(true);
     if (listed) {
       logDeduplicator.clear();

@@ -224,11 +224,8 @@ public final class PeerHealth {
         addresses
             .distinct()
             .filter(address -> !address.isEmpty() && !address.equals(me.getGrpc()))
-            .map(
-                address ->
-                    client
-                        .hello(address, request, RESPONSE_TIMEOUT)
-                        .handle((reply, e) -> e == null))
+            .map(address ->
+                client.hello(address, request, RESPONSE_TIMEOUT).handle((reply, e) -> e == null))
             .toArray(CompletableFuture[]::new);
     CompletableFuture.allOf(replies).join();
   }

@@ -30,10 +30,9 @@ final class ArchiveSummary {
     ArchiveStatus freshest =
         writer
             .filter(it -> it.hasRecoveryPointMs() || !it.getError().isEmpty())
-            .orElseGet(
-                () ->
-                    Collections.max(
-                        reports, Comparator.comparingLong(ArchiveStatus::getRecoveryPointMs)));
+            .orElseGet(() ->
+                Collections.max(
+                    reports, Comparator.comparingLong(ArchiveStatus::getRecoveryPointMs)));
     boolean offOnLeader =
         nodes.stream().anyMatch(node -> node.getId().equals(leader) && !node.hasArchive());
     String error =

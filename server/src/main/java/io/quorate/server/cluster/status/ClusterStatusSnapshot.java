@@ -127,10 +127,9 @@ record ClusterStatusSnapshot(
             .filter(NodeStatus::getLeaderReady)
             .filter(leader -> leader.getReplication().getBlockedReason().isEmpty())
             .filter(leader -> voterFaults().problem(leader.getNodeId()).isEmpty())
-            .filter(
-                leader ->
-                    leader.getNodeId().equals(id)
-                        || MemberFaults.first(leader, FaultKind.READ::equals).isEmpty())
+            .filter(leader ->
+                leader.getNodeId().equals(id)
+                    || MemberFaults.first(leader, FaultKind.READ::equals).isEmpty())
             .isPresent();
     return Optional.ofNullable(statuses.get(id))
         .filter(_ -> leaderServes)
@@ -206,16 +205,14 @@ record ClusterStatusSnapshot(
     int majority = majorityTolerance(membership, live);
     return replication()
         .filter(settings -> settings.getAutoFailover() && settings.getMode().equals("sync"))
-        .map(
-            settings ->
-                settings.getMemberIdsList().stream()
-                        .filter(
-                            id ->
-                                live.contains(id)
-                                    || (membership.learners().contains(id)
-                                        && unresponsiveReason(id).isEmpty()))
-                        .count()
-                    - settings.getMembers())
+        .map(settings ->
+            settings.getMemberIdsList().stream()
+                    .filter(id ->
+                        live.contains(id)
+                            || (membership.learners().contains(id)
+                                && unresponsiveReason(id).isEmpty()))
+                    .count()
+                - settings.getMembers())
         .map(spare -> (int) Math.min(majority, spare))
         .orElse(majority);
   }
@@ -252,18 +249,15 @@ record ClusterStatusSnapshot(
   Optional<String> writeQuorumProblemWithout(PeerAddress node) {
     return replication()
         .filter(settings -> !settings.getAutoFailover() || settings.getMode().equals("sync"))
-        .filter(
-            settings ->
-                settings.getMemberIdsList().stream()
-                        .filter(id -> !id.equals(node.id()) && unresponsiveReason(id).isEmpty())
-                        .filter(
-                            id -> !statuses.containsKey(id) || isAcknowledging(statuses.get(id)))
-                        .count()
-                    < settings.getMembers())
-        .map(
-            settings ->
-                "mode %s requires every write on %d members; without %s, writes would block"
-                    .formatted(settings.getMode(), settings.getMembers(), node.name()));
+        .filter(settings ->
+            settings.getMemberIdsList().stream()
+                    .filter(id -> !id.equals(node.id()) && unresponsiveReason(id).isEmpty())
+                    .filter(id -> !statuses.containsKey(id) || isAcknowledging(statuses.get(id)))
+                    .count()
+                < settings.getMembers())
+        .map(settings ->
+            "mode %s requires every write on %d members; without %s, writes would block"
+                .formatted(settings.getMode(), settings.getMembers(), node.name()));
   }
 
   /** Returns the reason why the cluster cannot accept writes, or empty if it can. */
@@ -278,15 +272,14 @@ record ClusterStatusSnapshot(
               .filter(reported -> reported != null && reported.getCannotAppend())
               .min(Comparator.comparing(NodeStatus::getId));
       if (recovering.isPresent()) {
-        return recovering.map(
-            node ->
-                "no majority: %d of %d voters can acknowledge writes; %s is %s: %s"
-                    .formatted(
-                        live.size(),
-                        membership.allVoters().count(),
-                        node.getId(),
-                        node.getState(),
-                        node.getReason()));
+        return recovering.map(node ->
+            "no majority: %d of %d voters can acknowledge writes; %s is %s: %s"
+                .formatted(
+                    live.size(),
+                    membership.allVoters().count(),
+                    node.getId(),
+                    node.getState(),
+                    node.getReason()));
       }
       if (hasAppointedPrimary()) {
         for (String id : membership.voters()) {
@@ -352,10 +345,9 @@ record ClusterStatusSnapshot(
     return statuses.values().stream()
         .filter(node -> !node.getLeader().isEmpty())
         .max(Comparator.comparingLong(NodeStatus::getTerm))
-        .map(
-            node ->
-                "no leader: %s follows %s, which does not respond to %s"
-                    .formatted(node.getId(), node.getLeader(), membership.nameOf(observer)))
+        .map(node ->
+            "no leader: %s follows %s, which does not respond to %s"
+                .formatted(node.getId(), node.getLeader(), membership.nameOf(observer)))
         .orElse("no leader, and no voter is a candidate yet");
   }
 
@@ -411,10 +403,9 @@ record ClusterStatusSnapshot(
   private Optional<String> asyncLossWarning() {
     return leader()
         .filter(NodeStatus::getTentativeAcks)
-        .map(
-            _ ->
-                "mode async: a failover can lose the most recently acknowledged puts; use write"
-                    + " concern majority to prevent this");
+        .map(_ ->
+            "mode async: a failover can lose the most recently acknowledged puts; use write"
+                + " concern majority to prevent this");
   }
 
   /**
@@ -511,11 +502,10 @@ record ClusterStatusSnapshot(
   private NodeStatus withLag(PeerAddress peer, NodeStatus reported) {
     NodeStatus reference =
         leader()
-            .orElseGet(
-                () ->
-                    statuses.values().stream()
-                        .max(Comparator.comparingLong(NodeStatus::getCommitIndex))
-                        .orElse(reported));
+            .orElseGet(() ->
+                statuses.values().stream()
+                    .max(Comparator.comparingLong(NodeStatus::getCommitIndex))
+                    .orElse(reported));
     long entries = Math.max(0, reference.getCommitIndex() - reported.getAppliedIndex());
     long operations = Math.max(0, reference.getOperations() - reported.getOperations());
     NodeStatus.Builder status =

@@ -66,16 +66,14 @@ record MemberFaults(Map<String, NodeStatus> statuses) {
   private List<Link> linksOf(String id) {
     return new TreeMap<>(statuses)
         .entrySet().stream()
-            .flatMap(
-                node ->
-                    node.getValue().getFaultsList().stream()
-                        .filter(fault -> FaultKind.of(fault).isLink())
-                        .map(
-                            fault ->
-                                new Link(
-                                    node.getKey(),
-                                    fault.getPeerId(),
-                                    node.getValue().getId() + " has had " + fault.getReason())))
+            .flatMap(node ->
+                node.getValue().getFaultsList().stream()
+                    .filter(fault -> FaultKind.of(fault).isLink())
+                    .map(fault ->
+                        new Link(
+                            node.getKey(),
+                            fault.getPeerId(),
+                            node.getValue().getId() + " has had " + fault.getReason())))
             .filter(link -> link.touches(id) && statuses.containsKey(link.to()))
             .toList();
   }

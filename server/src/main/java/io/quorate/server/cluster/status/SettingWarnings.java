@@ -47,12 +47,11 @@ final class SettingWarnings {
     nodesByWarning
         .asMap()
         .forEach((text, nodes) -> warnings.add(String.join(", ", nodes) + ": " + text));
-    nodesByKeyAndValue.forEach(
-        (key, nodesByValue) -> {
-          if (nodesByValue.keySet().size() > 1) {
-            warnings.add(difference(key, nodesByValue));
-          }
-        });
+    nodesByKeyAndValue.forEach((key, nodesByValue) -> {
+      if (nodesByValue.keySet().size() > 1) {
+        warnings.add(difference(key, nodesByValue));
+      }
+    });
     return warnings;
   }
 

@@ -79,13 +79,12 @@ public final class StatusService {
 
   public CompletableFuture<ClusterStatus> cluster(Deadline deadline) {
     return view(deadline)
-        .thenApply(
-            view ->
-                view.toStatus()
-                    .setCluster(cluster)
-                    .setEpoch(replicator.epoch())
-                    .setGroupId(replicator.groupId())
-                    .build());
+        .thenApply(view ->
+            view.toStatus()
+                .setCluster(cluster)
+                .setEpoch(replicator.epoch())
+                .setGroupId(replicator.groupId())
+                .build());
   }
 
   /**
@@ -94,10 +93,9 @@ public final class StatusService {
    */
   public CompletableFuture<OkToStopReply> okToStop(String node, Deadline deadline) {
     return view(deadline)
-        .thenApply(
-            view -> {
-              return OkToStopCheck.evaluate(view, member(view.membership(), node));
-            });
+        .thenApply(view -> {
+          return OkToStopCheck.evaluate(view, member(view.membership(), node));
+        });
   }
 
   /**
@@ -130,14 +128,13 @@ public final class StatusService {
     long sentAtMs = System.currentTimeMillis();
     return probe
         .fetchStatus(peer, timeout)
-        .thenApply(
-            status ->
-                status.getWallMs() == 0
-                    ? status
-                    : status.toBuilder()
-                        .setClockOffsetMs(
-                            status.getWallMs() - (sentAtMs + System.currentTimeMillis()) / 2)
-                        .build());
+        .thenApply(status ->
+            status.getWallMs() == 0
+                ? status
+                : status.toBuilder()
+                    .setClockOffsetMs(
+                        status.getWallMs() - (sentAtMs + System.currentTimeMillis()) / 2)
+                    .build());
   }
 
   private CompletableFuture<ClusterStatusSnapshot> view(Deadline deadline) {
@@ -156,30 +153,28 @@ public final class StatusService {
           peer.id(),
           response
               .thenApply(Optional::of)
-              .exceptionally(
-                  failure -> {
-                    // The cause is never null here, because thenApply wraps every failure in a
-                    // CompletionException.
-                    if (failure.getCause() instanceof RequestException rejection
-                        && rejection.error().getCode() == ErrorCode.WRONG_CLUSTER) {
-                      foreignNodes.put(peer.id(), rejection.error().getMessage());
-                    }
-                    return Optional.empty();
-                  }));
+              .exceptionally(failure -> {
+                // The cause is never null here, because thenApply wraps every failure in a
+                // CompletionException.
+                if (failure.getCause() instanceof RequestException rejection
+                    && rejection.error().getCode() == ErrorCode.WRONG_CLUSTER) {
+                  foreignNodes.put(peer.id(), rejection.error().getMessage());
+                }
+                return Optional.empty();
+              }));
     }
     return CompletableFuture.allOf(pending.values().toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            all -> {
-              Map<String, NodeStatus> statuses = new HashMap<>();
-              pending.forEach(
-                  (id, response) -> response.join().ifPresent(status -> statuses.put(id, status)));
-              return new ClusterStatusSnapshot(
-                  replicator.self(),
-                  membership,
-                  statuses,
-                  lastKnown.get(),
-                  foreignNodes,
-                  replicator.unresponsiveAfter(CONTACT_TIMEOUT));
-            });
+        .thenApply(all -> {
+          Map<String, NodeStatus> statuses = new HashMap<>();
+          pending.forEach(
+              (id, response) -> response.join().ifPresent(status -> statuses.put(id, status)));
+          return new ClusterStatusSnapshot(
+              replicator.self(),
+              membership,
+              statuses,
+              lastKnown.get(),
+              foreignNodes,
+              replicator.unresponsiveAfter(CONTACT_TIMEOUT));
+        });
   }
 }

@@ -135,14 +135,13 @@ public final class KvRoutes {
     }
     return requests
         .write(Operation.newBuilder().setPut(put), request.concern, context)
-        .thenApply(
-            reply ->
-                new SetReply(
-                    true,
-                    request.key,
-                    reply.getTentative() ? null : reply.getResult().getPut().getVersion(),
-                    reply.getTentative() ? true : null,
-                    List.copyOf(reply.getAcknowledgedByList())));
+        .thenApply(reply ->
+            new SetReply(
+                true,
+                request.key,
+                reply.getTentative() ? null : reply.getResult().getPut().getVersion(),
+                reply.getTentative() ? true : null,
+                List.copyOf(reply.getAcknowledgedByList())));
   }
 
   private CompletableFuture<GetReply> get(GetRequest request, RequestContext context) {
@@ -160,23 +159,22 @@ public final class KvRoutes {
         .read(read.build(), context)
         .exceptionallyCompose(
             failure -> CompletableFuture.failedFuture(withAdvice(request, failure)))
-        .thenApply(
-            reply -> {
-              if (!reply.getGet().getFound()) {
-                throw RequestException.notFound("key " + request.key + " does not exist");
-              }
-              KeyValue kv = reply.getGet().getKv();
-              boolean isText = kv.getValue().isValidUtf8();
-              return new GetReply(
-                  true,
-                  request.key,
-                  isText
-                      ? kv.getValue().toStringUtf8()
-                      : Base64.getEncoder().encodeToString(kv.getValue().toByteArray()),
-                  isText ? null : Encoding.BASE64,
-                  kv.getVersion(),
-                  reply.getHeader().getNode());
-            });
+        .thenApply(reply -> {
+          if (!reply.getGet().getFound()) {
+            throw RequestException.notFound("key " + request.key + " does not exist");
+          }
+          KeyValue kv = reply.getGet().getKv();
+          boolean isText = kv.getValue().isValidUtf8();
+          return new GetReply(
+              true,
+              request.key,
+              isText
+                  ? kv.getValue().toStringUtf8()
+                  : Base64.getEncoder().encodeToString(kv.getValue().toByteArray()),
+              isText ? null : Encoding.BASE64,
+              kv.getVersion(),
+              reply.getHeader().getNode());
+        });
   }
 
   /** Adds the option that avoids the wait to the error of a read that waited for the leader. */

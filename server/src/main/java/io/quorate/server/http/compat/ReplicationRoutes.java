@@ -230,10 +230,9 @@ public record ReplicationRoutes(AdminRequestExecutor admin, String bindAddress, 
             .setReconnectIntervalS(orZero(fields.reconnectInterval));
     return admin
         .call(CONFIGURE_REPLICATION, settings.build(), context.caller())
-        .thenApply(
-            it ->
-                new Reply(
-                    true, it.getRole().equals("primary") ? "Master" : "Replica", it.getMessage()));
+        .thenApply(it ->
+            new Reply(
+                true, it.getRole().equals("primary") ? "Master" : "Replica", it.getMessage()));
   }
 
   private CompletableFuture<Promoted> promote(Promote fields, RequestContext context) {

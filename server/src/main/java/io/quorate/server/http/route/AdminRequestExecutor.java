@@ -140,11 +140,10 @@ public record AdminRequestExecutor(
     Supplier<A> forward =
         () -> services.asMember().forwarder().runOn(node, entry, services, request, call.context());
     return status(call)
-        .thenCompose(
-            all ->
-                isMember(all, ownId) && isMember(all, node)
-                    ? CompletableFuture.supplyAsync(forward, AsyncCalls.VIRTUAL_THREADS)
-                    : redirect(all, node, call));
+        .thenCompose(all ->
+            isMember(all, ownId) && isMember(all, node)
+                ? CompletableFuture.supplyAsync(forward, AsyncCalls.VIRTUAL_THREADS)
+                : redirect(all, node, call));
   }
 
   public boolean isLocal(String node) {

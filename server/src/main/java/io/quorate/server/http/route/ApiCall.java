@@ -111,13 +111,12 @@ public final class ApiCall {
     }
     return requests
         .send(write.build(), context)
-        .thenApply(
-            reply -> {
-              if (reply.getDuplicate()) {
-                setResponseHeader(IdempotencyHeader.REPLAYED, "true");
-              }
-              return WriteApi.requireAccepted(reply);
-            });
+        .thenApply(reply -> {
+          if (reply.getDuplicate()) {
+            setResponseHeader(IdempotencyHeader.REPLAYED, "true");
+          }
+          return WriteApi.requireAccepted(reply);
+        });
   }
 
   /**
@@ -136,15 +135,13 @@ public final class ApiCall {
    */
   public <T> CompletableFuture<T> cancelOnDisconnect(CompletableFuture<T> wait) {
     var revoked = new AtomicReference<Throwable>();
-    ticket.onRevoked(
-        reason -> {
-          revoked.set(reason.withOutcome(Outcome.UNKNOWN));
-          wait.cancel(false);
-        });
+    ticket.onRevoked(reason -> {
+      revoked.set(reason.withOutcome(Outcome.UNKNOWN));
+      wait.cancel(false);
+    });
     return DisconnectMonitor.start(request, wait, () -> setResponseHeader("Connection", "close"))
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedFuture(Objects.requireNonNullElse(revoked.get(), failure)));
+        .exceptionallyCompose(failure ->
+            CompletableFuture.failedFuture(Objects.requireNonNullElse(revoked.get(), failure)));
   }
 
   /** Returns the URL of this request on the node with the given HTTP address. */

@@ -91,18 +91,17 @@ public record KvRequestExecutor(Supplier<KvApi> api, BooleanSupplier isVoter) {
   private CompletableFuture<WriteReply> resend(
       WriteRequest write, RequestContext context, Throwable unknown) {
     return AsyncCalls.call(() -> send(write, context))
-        .handle(
-            (reply, failure) -> {
-              if (failure != null) {
-                throw new CompletionException(
-                    ExceptionCauses.of(
-                        hasCode(failure, ErrorCode.CONCERN_NOT_MET) ? failure : unknown));
-              }
-              if (reply.getResult().getRejected().getCode() == ErrorCode.OVERLOADED) {
-                throw new CompletionException(ExceptionCauses.of(unknown));
-              }
-              return reply;
-            });
+        .handle((reply, failure) -> {
+          if (failure != null) {
+            throw new CompletionException(
+                ExceptionCauses.of(
+                    hasCode(failure, ErrorCode.CONCERN_NOT_MET) ? failure : unknown));
+          }
+          if (reply.getResult().getRejected().getCode() == ErrorCode.OVERLOADED) {
+            throw new CompletionException(ExceptionCauses.of(unknown));
+          }
+          return reply;
+        });
   }
 
   private static boolean isUnknown(Throwable failure) {

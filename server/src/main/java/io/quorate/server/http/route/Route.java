@@ -302,10 +302,9 @@ public record Route<Q, A>(
   public List<RecordComponent> components(Location location) {
     return ApiJson.components(requestType).stream()
         .filter(component -> locationOf(component) == location)
-        .filter(
-            component ->
-                location != Location.QUERY
-                    || !path.contains("{" + ApiJson.name(component).replace("_base64", "") + "}"))
+        .filter(component ->
+            location != Location.QUERY
+                || !path.contains("{" + ApiJson.name(component).replace("_base64", "") + "}"))
         .toList();
   }
 

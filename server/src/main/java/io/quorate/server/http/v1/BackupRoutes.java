@@ -53,12 +53,11 @@ public record BackupRoutes(Supplier<@Nullable BackupApi> api, Authorizer authori
       throw RequestException.refused(
           "this node is a mirror and has no backup repository; send this request to a member");
     }
-    return AdminRequestExecutor.run(
-        () -> {
-          if (!isTrue(request.dryRun)) {
-            authorizer.confirm(call.context().caller(), backups.command());
-          }
-          return backups.start(isTrue(request.dryRun), isTrue(request.initialize));
-        });
+    return AdminRequestExecutor.run(() -> {
+      if (!isTrue(request.dryRun)) {
+        authorizer.confirm(call.context().caller(), backups.command());
+      }
+      return backups.start(isTrue(request.dryRun), isTrue(request.initialize));
+    });
   }
 }

@@ -216,36 +216,32 @@ public final class CollectionRoutes {
   private static CompletableFuture<CollectionPage> list(Page request, ApiCall call) {
     var list = ListCollections.newBuilder().setPage(orEmpty(request.page));
     return call.read(ReadRequest.newBuilder().setListCollections(list))
-        .thenApply(
-            reply ->
-                new CollectionPage(
-                    reply.getCollections().getCollectionsList().stream()
-                        .map(CollectionInfo::of)
-                        .toList(),
-                    emptyToNull(reply.getCollections().getNextPage()),
-                    ReadHeader.of(reply)));
+        .thenApply(reply ->
+            new CollectionPage(
+                reply.getCollections().getCollectionsList().stream()
+                    .map(CollectionInfo::of)
+                    .toList(),
+                emptyToNull(reply.getCollections().getNextPage()),
+                ReadHeader.of(reply)));
   }
 
   private static CompletableFuture<CollectionResponse> get(Name request, ApiCall call) {
     return read(request.collection, call)
-        .thenApply(
-            reply ->
-                new CollectionResponse(
-                    CollectionInfo.of(reply.getCollections().getCollections(0)),
-                    ReadHeader.of(reply)));
+        .thenApply(reply ->
+            new CollectionResponse(
+                CollectionInfo.of(reply.getCollections().getCollections(0)), ReadHeader.of(reply)));
   }
 
   /** Reads the list that consists of one collection, or fails with NOT_FOUND. */
   static CompletableFuture<ReadReply> read(String name, ApiCall call) {
     var list = ListCollections.newBuilder().setName(name);
     return call.read(ReadRequest.newBuilder().setListCollections(list))
-        .thenApply(
-            reply -> {
-              if (reply.getCollections().getCollectionsCount() == 0) {
-                throw RequestException.notFound("collection " + name + " does not exist");
-              }
-              return reply;
-            });
+        .thenApply(reply -> {
+          if (reply.getCollections().getCollectionsCount() == 0) {
+            throw RequestException.notFound("collection " + name + " does not exist");
+          }
+          return reply;
+        });
   }
 
   private static CompletableFuture<CollectionWritten> create(Definition request, ApiCall call) {

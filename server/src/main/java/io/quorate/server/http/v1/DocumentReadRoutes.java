@@ -353,19 +353,15 @@ public final class DocumentReadRoutes {
 
   private static CompletableFuture<DocumentResponse> get(GetOne request, ApiCall call) {
     return call.read(request.toRead())
-        .thenApply(
-            reply -> {
-              if (reply.getDocuments().getDocumentsCount() == 0) {
-                throw RequestException.notFound(
-                    "document "
-                        + request.id
-                        + " does not exist in collection "
-                        + request.collection);
-              }
-              return new DocumentResponse(
-                  StoredDocument.of(reply.getDocuments().getDocuments(0), request.vectorEncoding),
-                  ReadHeader.of(reply));
-            });
+        .thenApply(reply -> {
+          if (reply.getDocuments().getDocumentsCount() == 0) {
+            throw RequestException.notFound(
+                "document " + request.id + " does not exist in collection " + request.collection);
+          }
+          return new DocumentResponse(
+              StoredDocument.of(reply.getDocuments().getDocuments(0), request.vectorEncoding),
+              ReadHeader.of(reply));
+        });
   }
 
   private static CompletableFuture<DocumentCount> count(Count request, ApiCall call) {
@@ -375,9 +371,7 @@ public final class DocumentReadRoutes {
             .setFilter(fields(request.filter))
             .setExplain(isTrue(request.explain));
     return call.read(ReadRequest.newBuilder().setCountDocuments(count))
-        .thenApply(
-            reply ->
-                new DocumentCount(
-                    reply.getCount(), QueryExplanation.of(reply), ReadHeader.of(reply)));
+        .thenApply(reply ->
+            new DocumentCount(reply.getCount(), QueryExplanation.of(reply), ReadHeader.of(reply)));
   }
 }

@@ -185,16 +185,15 @@ public final class DocumentWriteRoutes {
       put.setPrecondition(precondition);
     }
     return (hasText ? textField(request.collection, call) : CompletableFuture.completedFuture(""))
-        .thenCompose(
-            textField -> {
-              for (NewDocument document : request.documents) {
-                put.addDocumentsBuilder()
-                    .setId(document.id)
-                    .setMetadata(fields(metadata(document, textField)))
-                    .addAllVector(DocumentFields.vector(document.vector, document.vectorBase64));
-              }
-              return call.write(Operation.newBuilder().setPutDocuments(put));
-            })
+        .thenCompose(textField -> {
+          for (NewDocument document : request.documents) {
+            put.addDocumentsBuilder()
+                .setId(document.id)
+                .setMetadata(fields(metadata(document, textField)))
+                .addAllVector(DocumentFields.vector(document.vector, document.vectorBase64));
+          }
+          return call.write(Operation.newBuilder().setPutDocuments(put));
+        })
         .thenApply(DocumentsWritten::of);
   }
 
@@ -265,11 +264,9 @@ public final class DocumentWriteRoutes {
       delete.setPrecondition(precondition);
     }
     return call.write(Operation.newBuilder().setDeleteDocuments(delete))
-        .thenApply(
-            reply ->
-                new DocumentDeleted(
-                    reply.getResult().getDeleteDocuments().getDeleted() > 0,
-                    WriteReceipt.of(reply)));
+        .thenApply(reply ->
+            new DocumentDeleted(
+                reply.getResult().getDeleteDocuments().getDeleted() > 0, WriteReceipt.of(reply)));
   }
 
   private static CompletableFuture<DocumentsDeleted> deleteMany(DeleteMany request, ApiCall call) {
@@ -289,13 +286,12 @@ public final class DocumentWriteRoutes {
       return deleteMatching(delete, call);
     }
     return call.write(Operation.newBuilder().setDeleteDocuments(delete.addAllIds(request.ids)))
-        .thenApply(
-            reply -> {
-              DeleteDocumentsResult result = reply.getResult().getDeleteDocuments();
-              int remaining = result.getRemaining();
-              return new DocumentsDeleted(
-                  result.getDeleted(), remaining > 0, remaining, WriteReceipt.of(reply));
-            });
+        .thenApply(reply -> {
+          DeleteDocumentsResult result = reply.getResult().getDeleteDocuments();
+          int remaining = result.getRemaining();
+          return new DocumentsDeleted(
+              result.getDeleted(), remaining > 0, remaining, WriteReceipt.of(reply));
+        });
   }
 
   /** Finds the first matching documents, and deletes those that still match. */
@@ -308,13 +304,12 @@ public final class DocumentWriteRoutes {
             .setIdsOnly(true)
             .setLimit(Limits.DOCUMENTS);
     return call.read(ReadRequest.newBuilder().setQueryDocuments(query))
-        .thenCompose(
-            found -> {
-              DocumentList page = found.getDocuments();
-              page.getDocumentsList().forEach(document -> delete.addIds(document.getId()));
-              return call.write(Operation.newBuilder().setDeleteDocuments(delete))
-                  .thenApply(reply -> deleted(page, reply));
-            });
+        .thenCompose(found -> {
+          DocumentList page = found.getDocuments();
+          page.getDocumentsList().forEach(document -> delete.addIds(document.getId()));
+          return call.write(Operation.newBuilder().setDeleteDocuments(delete))
+              .thenApply(reply -> deleted(page, reply));
+        });
   }
 
   private static DocumentsDeleted deleted(DocumentList page, WriteReply reply) {

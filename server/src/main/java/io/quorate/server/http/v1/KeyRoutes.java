@@ -190,17 +190,16 @@ public final class KeyRoutes {
     ByteString key = JsonFields.bytes("key", request.key, request.keyBase64);
     Get.Builder get = Get.newBuilder().setKey(key).setAtRevision(atRevision(request.atRevision));
     return call.read(ReadRequest.newBuilder().setGet(get))
-        .thenApply(
-            reply -> {
-              if (!reply.getGet().getFound()) {
-                String absent =
-                    request.atRevision == null
-                        ? " does not exist"
-                        : " did not exist at revision " + request.atRevision;
-                throw RequestException.notFound("key " + key.toStringUtf8() + absent);
-              }
-              return new GetKeyResponse(KeyRecord.of(reply.getGet().getKv()), ReadHeader.of(reply));
-            });
+        .thenApply(reply -> {
+          if (!reply.getGet().getFound()) {
+            String absent =
+                request.atRevision == null
+                    ? " does not exist"
+                    : " did not exist at revision " + request.atRevision;
+            throw RequestException.notFound("key " + key.toStringUtf8() + absent);
+          }
+          return new GetKeyResponse(KeyRecord.of(reply.getGet().getKv()), ReadHeader.of(reply));
+        });
   }
 
   private static long atRevision(@Nullable String text) {
@@ -220,10 +219,9 @@ public final class KeyRoutes {
       put.setPrecondition(condition);
     }
     return call.write(Operation.newBuilder().setPut(put))
-        .thenApply(
-            reply ->
-                new PutKeyResponse(
-                    KeyPutResult.of(reply.getResult().getPut()), WriteReceipt.of(reply)));
+        .thenApply(reply ->
+            new PutKeyResponse(
+                KeyPutResult.of(reply.getResult().getPut()), WriteReceipt.of(reply)));
   }
 
   static Put.Builder put(
@@ -274,10 +272,9 @@ public final class KeyRoutes {
       delete.setPrecondition(condition);
     }
     return call.write(Operation.newBuilder().setDelete(delete))
-        .thenApply(
-            reply ->
-                new DeleteKeyResponse(
-                    KeyDeleteResult.of(reply.getResult().getDelete()), WriteReceipt.of(reply)));
+        .thenApply(reply ->
+            new DeleteKeyResponse(
+                KeyDeleteResult.of(reply.getResult().getDelete()), WriteReceipt.of(reply)));
   }
 
   private static CompletableFuture<ListKeysResponse> list(ListKeys request, ApiCall call) {
@@ -297,16 +294,15 @@ public final class KeyRoutes {
             .setAtRevision(atRevision(request.atRevision))
             .setSnapshot(Boolean.TRUE.equals(request.snapshot));
     return call.read(ReadRequest.newBuilder().setScan(scan))
-        .thenApply(
-            reply -> {
-              ScanPage page = reply.getScan();
+        .thenApply(reply -> {
+          ScanPage page = reply.getScan();
 
-              return new ListKeysResponse(
-                  page.getKvsList().stream().map(kv -> KeyRecord.of(kv, !keysOnly)).toList(),
-                  countOnly ? page.getCount() : null,
-                  JsonFields.pageToken(page.getNextPage()),
-                  ReadHeader.of(reply));
-            });
+          return new ListKeysResponse(
+              page.getKvsList().stream().map(kv -> KeyRecord.of(kv, !keysOnly)).toList(),
+              countOnly ? page.getCount() : null,
+              JsonFields.pageToken(page.getNextPage()),
+              ReadHeader.of(reply));
+        });
   }
 
   private static CompletableFuture<DeleteKeysResponse> deleteRange(
@@ -314,11 +310,9 @@ public final class KeyRoutes {
     return call.write(
             Operation.newBuilder()
                 .setDeleteRange(request.toDelete(request.limit, request.unbounded)))
-        .thenApply(
-            reply ->
-                new DeleteKeysResponse(
-                    RangeDeleteResult.of(reply.getResult().getDeleteRange()),
-                    WriteReceipt.of(reply)));
+        .thenApply(reply ->
+            new DeleteKeysResponse(
+                RangeDeleteResult.of(reply.getResult().getDeleteRange()), WriteReceipt.of(reply)));
   }
 
   private static CompletableFuture<BatchGetResponse> batchGet(BatchGet request, ApiCall call) {
@@ -331,13 +325,12 @@ public final class KeyRoutes {
       throw HttpException.invalid("exactly one of \"keys\" and \"keys_base64\" is required");
     }
     return call.read(ReadRequest.newBuilder().setMultiGet(keys))
-        .thenApply(
-            reply ->
-                new BatchGetResponse(
-                    reply.getMultiGet().getResultsList().stream()
-                        .filter(GetResult::getFound)
-                        .map(result -> KeyRecord.of(result.getKv()))
-                        .toList(),
-                    ReadHeader.of(reply)));
+        .thenApply(reply ->
+            new BatchGetResponse(
+                reply.getMultiGet().getResultsList().stream()
+                    .filter(GetResult::getFound)
+                    .map(result -> KeyRecord.of(result.getKv()))
+                    .toList(),
+                ReadHeader.of(reply)));
   }
 }

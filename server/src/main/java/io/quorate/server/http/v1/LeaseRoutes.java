@@ -135,12 +135,11 @@ public final class LeaseRoutes {
                     ? 0
                     : JsonFields.parseUnsigned("lease_id", request.leaseId));
     return call.write(Operation.newBuilder().setLeaseGrant(grant))
-        .thenApply(
-            reply -> {
-              LeaseResponse response = LeaseResponse.of(reply);
-              call.setResponseHeader("Location", "/v1/leases/" + response.lease.leaseId);
-              return response;
-            });
+        .thenApply(reply -> {
+          LeaseResponse response = LeaseResponse.of(reply);
+          call.setResponseHeader("Location", "/v1/leases/" + response.lease.leaseId);
+          return response;
+        });
   }
 
   private static CompletableFuture<LeaseResponse> keepAlive(LeaseId id, ApiCall call) {
@@ -152,12 +151,11 @@ public final class LeaseRoutes {
   private static CompletableFuture<RevokeLeaseResponse> revoke(LeaseId id, ApiCall call) {
     LeaseRevoke.Builder revoke = LeaseRevoke.newBuilder().setLeaseId(id.value());
     return call.write(Operation.newBuilder().setLeaseRevoke(revoke))
-        .thenApply(
-            reply -> {
-              LeaseResult lease = reply.getResult().getLease();
-              return new RevokeLeaseResponse(
-                  id.leaseId, lease.getKeysDeleted(), lease.getMore(), WriteReceipt.of(reply));
-            });
+        .thenApply(reply -> {
+          LeaseResult lease = reply.getResult().getLease();
+          return new RevokeLeaseResponse(
+              id.leaseId, lease.getKeysDeleted(), lease.getMore(), WriteReceipt.of(reply));
+        });
   }
 
   private static CompletableFuture<GetLeaseResponse> get(GetLease request, ApiCall call) {
@@ -166,13 +164,12 @@ public final class LeaseRoutes {
             .setLeaseId(JsonFields.parseUnsigned("lease_id", request.leaseId))
             .setKeys(JsonFields.isTrue(request.keys));
     return call.read(ReadRequest.newBuilder().setLeaseGet(get))
-        .thenApply(
-            reply -> {
-              if (!reply.getLease().getFound()) {
-                throw RequestException.notFound("lease " + request.leaseId + " does not exist");
-              }
-              return GetLeaseResponse.of(reply, get.getKeys());
-            });
+        .thenApply(reply -> {
+          if (!reply.getLease().getFound()) {
+            throw RequestException.notFound("lease " + request.leaseId + " does not exist");
+          }
+          return GetLeaseResponse.of(reply, get.getKeys());
+        });
   }
 
   private static CompletableFuture<ListLeasesResponse> list(ListLeases request, ApiCall call) {
@@ -181,11 +178,10 @@ public final class LeaseRoutes {
       list.setPage(JsonFields.parseUnsigned("page", request.page));
     }
     return call.read(ReadRequest.newBuilder().setLeaseList(list))
-        .thenApply(
-            reply ->
-                new ListLeasesResponse(
-                    reply.getLeases().getLeasesList().stream().map(Lease::of).toList(),
-                    JsonFields.unsignedUnlessZero(reply.getLeases().getNextPage()),
-                    ReadHeader.of(reply)));
+        .thenApply(reply ->
+            new ListLeasesResponse(
+                reply.getLeases().getLeasesList().stream().map(Lease::of).toList(),
+                JsonFields.unsignedUnlessZero(reply.getLeases().getNextPage()),
+                ReadHeader.of(reply)));
   }
 }

@@ -181,14 +181,12 @@ public record LockRoutes(Supplier<LockApi> locks) {
     return locks
         .get()
         .holder(fields.name, options, call.context())
-        .thenApply(
-            reply -> {
-              if (!reply.getGet().getFound()) {
-                throw RequestException.notFound("lock " + fields.name + " is not held");
-              }
-              return new GetLockResponse(
-                  LockHolder.of(reply.getGet().getKv()), ReadHeader.of(reply));
-            });
+        .thenApply(reply -> {
+          if (!reply.getGet().getFound()) {
+            throw RequestException.notFound("lock " + fields.name + " is not held");
+          }
+          return new GetLockResponse(LockHolder.of(reply.getGet().getKv()), ReadHeader.of(reply));
+        });
   }
 
   private CompletableFuture<ReleaseLockResponse> release(ReleaseLock fields, ApiCall call) {
@@ -211,11 +209,10 @@ public record LockRoutes(Supplier<LockApi> locks) {
             .setPage(
                 JsonFields.decodeBase64("page", JsonFields.orEmpty(fields.page)).toStringUtf8());
     return call.read(ReadRequest.newBuilder().setListLocks(list))
-        .thenApply(
-            reply ->
-                new ListLocksResponse(
-                    reply.getLocks().getLocksList().stream().map(LockState::of).toList(),
-                    JsonFields.pageToken(reply.getLocks().getNextPageBytes()),
-                    ReadHeader.of(reply)));
+        .thenApply(reply ->
+            new ListLocksResponse(
+                reply.getLocks().getLocksList().stream().map(LockState::of).toList(),
+                JsonFields.pageToken(reply.getLocks().getNextPageBytes()),
+                ReadHeader.of(reply)));
   }
 }

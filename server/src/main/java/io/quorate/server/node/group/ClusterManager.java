@@ -236,10 +236,9 @@ final class ClusterManager implements AutoCloseable {
         (_, frame) ->
             elections
                 .amend(frame.getFormerLeader())
-                .thenApply(
-                    _ ->
-                        PeerFrame.newBuilder()
-                            .setFailureReport(FailureReportReply.getDefaultInstance())));
+                .thenApply(_ ->
+                    PeerFrame.newBuilder()
+                        .setFailureReport(FailureReportReply.getDefaultInstance())));
   }
 
   /** Starts the background tasks. Must be called after the local Raft member has started. */
@@ -263,17 +262,16 @@ final class ClusterManager implements AutoCloseable {
   private void onHello(Identity from) {
     core.registry.onAnnouncement(PeerAddress.of(from));
     if (replicator.leadership().ready()) {
-      threads.execute(
-          () -> {
-            try {
-              registration.onHello(from);
-            } catch (RequestException e) {
-              LOG.debug(
-                  "could not update the registration of {} after its Hello request: {}",
-                  from.getName(),
-                  e.getMessage());
-            }
-          });
+      threads.execute(() -> {
+        try {
+          registration.onHello(from);
+        } catch (RequestException e) {
+          LOG.debug(
+              "could not update the registration of {} after its Hello request: {}",
+              from.getName(),
+              e.getMessage());
+        }
+      });
     }
   }
 

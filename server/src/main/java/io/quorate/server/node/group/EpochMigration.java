@@ -218,15 +218,14 @@ public final class EpochMigration {
       try (StateView state = engine.view()) {
         node.rollbacks()
             .add(former, next, groupDirectory.log(), state, split)
-            .ifPresent(
-                rollback ->
-                    LOG.warn(
-                        "the cluster entered epoch {} and rolled back writes that this node had in"
-                            + " epoch {} (writes: {}, keys: {}); see `quorate rollback list`",
-                        next.epoch(),
-                        former.epoch(),
-                        rollback.getOperations(),
-                        rollback.getKeys()));
+            .ifPresent(rollback ->
+                LOG.warn(
+                    "the cluster entered epoch {} and rolled back writes that this node had in"
+                        + " epoch {} (writes: {}, keys: {}); see `quorate rollback list`",
+                    next.epoch(),
+                    former.epoch(),
+                    rollback.getOperations(),
+                    rollback.getKeys()));
       }
     }
     DurableFiles.deleteTree(copy);
@@ -317,16 +316,15 @@ public final class EpochMigration {
         (position, entry) ->
             entry.commands().stream()
                 .map(ProposedCommand::command)
-                .forEach(
-                    command -> {
-                      if (command instanceof Command.SetReplicas(var replicas)) {
-                        logged.add(replicas);
-                      } else if (command instanceof Command.RegisterNode node) {
-                        add(node, members);
-                      } else if (command instanceof Command.ForgetNode forgotten) {
-                        members.remove(forgotten.id());
-                      }
-                    }));
+                .forEach(command -> {
+                  if (command instanceof Command.SetReplicas(var replicas)) {
+                    logged.add(replicas);
+                  } else if (command instanceof Command.RegisterNode node) {
+                    add(node, members);
+                  } else if (command instanceof Command.ForgetNode forgotten) {
+                    members.remove(forgotten.id());
+                  }
+                }));
 
     TermIndex end =
         directory.formerGroup().filter(former -> !isInHistory(former, applied)).isPresent()

@@ -106,28 +106,25 @@ public final class Group implements AutoCloseable {
         new OverriddenSettingWarnings(
             core.config, core.replicator, core.witness, requests::writeQuorumStatus);
     List<String> shared = SharedSettings.of(core.config, core.witness);
-    core.statusFields.add(
-        status -> {
-          status.setSettings(node.settings().get().toBuilder().addAllShared(shared));
-          status.addAllSettingWarnings(settingWarnings.current());
-          node.security().mirrorCertificateWarning().ifPresent(status::addSettingWarnings);
-          node.security()
-              .nodeNames()
-              .distinct()
-              .filter(node.authorizer()::hasUser)
-              .map(
-                  name ->
-                      "user "
-                          + name
-                          + " has the name of a node, so its certificate may act as that node;"
-                          + " replace it with a user of another name")
-              .forEach(status::addSettingWarnings);
-          NativeTransport.warning().ifPresent(status::addSettingWarnings);
-          status.addAllSettingWarnings(node.security().warnings(Instant.now()));
-          status.setSecurity(
-              node.security().status().setAuthEnforced(node.authorizer().isEnforced()));
-          node.backups().status().ifPresent(status::setBackup);
-        });
+    core.statusFields.add(status -> {
+      status.setSettings(node.settings().get().toBuilder().addAllShared(shared));
+      status.addAllSettingWarnings(settingWarnings.current());
+      node.security().mirrorCertificateWarning().ifPresent(status::addSettingWarnings);
+      node.security()
+          .nodeNames()
+          .distinct()
+          .filter(node.authorizer()::hasUser)
+          .map(name ->
+              "user "
+                  + name
+                  + " has the name of a node, so its certificate may act as that node;"
+                  + " replace it with a user of another name")
+          .forEach(status::addSettingWarnings);
+      NativeTransport.warning().ifPresent(status::addSettingWarnings);
+      status.addAllSettingWarnings(node.security().warnings(Instant.now()));
+      status.setSecurity(node.security().status().setAuthEnforced(node.authorizer().isEnforced()));
+      node.backups().status().ifPresent(status::setBackup);
+    });
     core.metrics.backups().schedule(node.backups()::status);
     core.metrics.accessControl(node.authorizer().denials(), node.authorizer().audit()::dropped);
     // Add the peer request dispatcher last, so that it is closed before the components that handle
@@ -156,12 +153,11 @@ public final class Group implements AutoCloseable {
     shipping.start();
     var registryRefresh =
         core.resources.add(new BackgroundTask("quorate-member-cache", core.memberCache::refresh));
-    core.state.onChange(
-        () -> {
-          if (core.memberCache.isOutdated()) {
-            registryRefresh.wake();
-          }
-        });
+    core.state.onChange(() -> {
+      if (core.memberCache.isOutdated()) {
+        registryRefresh.wake();
+      }
+    });
     startLeaderTasks();
     health.start(cluster.statusDetails);
   }

@@ -137,13 +137,12 @@ final class GroupShipping implements Upstream {
   public CompletableFuture<TailReadIndexReply> readIndex(Consistency level, Deadline deadline) {
     return reader
         .readIndex(level == Consistency.EVENTUAL ? Consistency.BOUNDED : level, deadline)
-        .thenApply(
-            confirmed ->
-                TailReadIndexReply.newBuilder()
-                    .setTerm(confirmed.term())
-                    .setIndex(confirmed.index())
-                    .setConfirmedAgeMs(confirmed.ageMs(System.nanoTime()))
-                    .build());
+        .thenApply(confirmed ->
+            TailReadIndexReply.newBuilder()
+                .setTerm(confirmed.term())
+                .setIndex(confirmed.index())
+                .setConfirmedAgeMs(confirmed.ageMs(System.nanoTime()))
+                .build());
   }
 
   @Override

@@ -100,12 +100,11 @@ final class ReplicationMonitor implements ProgressReporter.Source {
 
   void start() {
     core.every(ProgressReporter.INTERVAL, progress);
-    core.state.onChange(
-        () -> {
-          if (progress.isRequested()) {
-            promptReport.wakeIn(ProgressReporter.REQUESTED_DELAY);
-          }
-        });
+    core.state.onChange(() -> {
+      if (progress.isRequested()) {
+        promptReport.wakeIn(ProgressReporter.REQUESTED_DELAY);
+      }
+    });
     core.every(ReplicaStatusPublisher.INTERVAL, replicas);
     var requester =
         new ProgressRequester(
@@ -196,12 +195,11 @@ final class ReplicationMonitor implements ProgressReporter.Source {
     for (String peer : core.replicator.otherMemberIds()) {
       core.peerConnections
           .roundTrip(peer)
-          .ifPresent(
-              time ->
-                  status
-                      .addPeerConnectionsBuilder()
-                      .setPeerId(peer)
-                      .setRoundTripUs(Math.max(1, time.toNanos() / 1000)));
+          .ifPresent(time ->
+              status
+                  .addPeerConnectionsBuilder()
+                  .setPeerId(peer)
+                  .setRoundTripUs(Math.max(1, time.toNanos() / 1000)));
     }
   }
 }

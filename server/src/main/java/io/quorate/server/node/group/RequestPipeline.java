@@ -147,11 +147,10 @@ final class RequestPipeline {
             reader
                 .readForwardedPage(frame.getPageRequest(), memory)
                 .thenApply(PeerFrame.newBuilder()::setPage));
-    core.statusFields.add(
-        status -> {
-          writeQuorumStatus().ifPresent(status::setReplication);
-          status.setTentativeAcks(core.replicator.commitPolicy().acknowledgesEarly());
-        });
+    core.statusFields.add(status -> {
+      writeQuorumStatus().ifPresent(status::setReplication);
+      status.setTentativeAcks(core.replicator.commitPolicy().acknowledgesEarly());
+    });
   }
 
   /** Returns whether this node is a leader that admits writes. */
@@ -248,11 +247,10 @@ final class RequestPipeline {
   private Optional<WriteRejection> rejection(Optional<String> missingQuorum) {
     return missingQuorum
         .map(reason -> new WriteRejection(ErrorCode.UNAVAILABLE, reason, false))
-        .or(
-            () ->
-                diskFullPolicy
-                    .rejectionReason()
-                    .map(reason -> new WriteRejection(ErrorCode.DISK_FULL, reason, true)));
+        .or(() ->
+            diskFullPolicy
+                .rejectionReason()
+                .map(reason -> new WriteRejection(ErrorCode.DISK_FULL, reason, true)));
   }
 
   /**

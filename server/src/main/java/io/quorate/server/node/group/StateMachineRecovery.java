@@ -96,12 +96,11 @@ public final class StateMachineRecovery implements SnapshotTransfer, AutoCloseab
   /** Loads the RocksDB native library, preferably from the data directory. */
   public static void loadLibrary(DataDirectory directory) {
     RocksLibrary.loadFrom(directory.nativeLibrary())
-        .ifPresent(
-            reason ->
-                LOG.warn(
-                    "the RocksDB native library was extracted to the temporary directory and will"
-                        + " be left there if this process is killed: {}",
-                    reason));
+        .ifPresent(reason ->
+            LOG.warn(
+                "the RocksDB native library was extracted to the temporary directory and will"
+                    + " be left there if this process is killed: {}",
+                reason));
   }
 
   private void open(GroupSpec group) throws IOException {
@@ -175,15 +174,14 @@ public final class StateMachineRecovery implements SnapshotTransfer, AutoCloseab
       throws IOException {
     try {
       return new LogRecovery(groupDirectory.log(), group)
-          .repairSegments(
-              () -> {
-                long index = applied.get();
-                // The repaired log may end before the last applied entry. Mark the state machine's
-                // data as if it had been installed from a snapshot, so that the short log is not
-                // mistaken for a lost one.
-                groupDirectory.markInstalled(index);
-                return index;
-              });
+          .repairSegments(() -> {
+            long index = applied.get();
+            // The repaired log may end before the last applied entry. Mark the state machine's
+            // data as if it had been installed from a snapshot, so that the short log is not
+            // mistaken for a lost one.
+            groupDirectory.markInstalled(index);
+            return index;
+          });
     } catch (LogDamagedException e) {
       throw new StartupException(
           "the Raft metadata of this node is damaged: "

@@ -158,11 +158,10 @@ public final class DurableAppendInterceptor implements ServerInterceptor {
       @Override
       public void onHalfClose() {
         if (startsElection) {
-          withAppendsBlocked(
-              () -> {
-                super.onHalfClose();
-                return true;
-              });
+          withAppendsBlocked(() -> {
+            super.onHalfClose();
+            return true;
+          });
         } else {
           super.onHalfClose();
         }

@@ -260,13 +260,12 @@ public final class ConsistencyChecker implements AutoCloseable {
     Membership membership = replicator.membership();
     var digests = new HashMap<String, Hash128>();
     digests.put(replicator.self(), own.root());
-    marks.forEach(
-        (id, reported) -> {
-          boolean isRecent = nanoTime.getAsLong() - reported.nanos < MAX_REPORT_AGE.toNanos();
-          if (reported.mark.index() == own.index() && isRecent && membership.peer(id).isPresent()) {
-            digests.put(id, reported.mark.root());
-          }
-        });
+    marks.forEach((id, reported) -> {
+      boolean isRecent = nanoTime.getAsLong() - reported.nanos < MAX_REPORT_AGE.toNanos();
+      if (reported.mark.index() == own.index() && isRecent && membership.peer(id).isPresent()) {
+        digests.put(id, reported.mark.root());
+      }
+    });
     var tally = new DigestTally<>(digests, membership.peers().size());
     Optional<Hash128> majority = tally.majority();
     boolean canHalt = membership.isMajority(tally.agreed());

@@ -177,12 +177,11 @@ public final class ScrubCoordinator implements AutoCloseable {
 
   private StoredRecordIdentity name(ColumnFamily family, Bytes key) {
     return state
-        .query(
-            engine -> {
-              try (StateView view = engine.view()) {
-                return view.name(family, key);
-              }
-            })
+        .query(engine -> {
+          try (StateView view = engine.view()) {
+            return view.name(family, key);
+          }
+        })
         // Fall back to the raw key if the storage engine is closed because this node has halted.
         .orElseGet(() -> new StoredRecordIdentity(family.name(), "", key));
   }

@@ -140,11 +140,10 @@ public final class ScrubParticipant implements BackgroundTask.Work, AutoCloseabl
       active = true;
       markKnown = false;
     }
-    withEngine(
-        engine -> {
-          engine.setMarkListener(this::onSnapshot);
-          return true;
-        });
+    withEngine(engine -> {
+      engine.setMarkListener(this::onSnapshot);
+      return true;
+    });
     return CompareReply.newBuilder();
   }
 
@@ -162,11 +161,10 @@ public final class ScrubParticipant implements BackgroundTask.Work, AutoCloseabl
     views.values().forEach(StateView::close);
     views.clear();
     var _ =
-        state.query(
-            engine -> {
-              engine.setMarkListener(null);
-              return true;
-            });
+        state.query(engine -> {
+          engine.setMarkListener(null);
+          return true;
+        });
   }
 
   private CompareReply.Builder read(ReadRange range) {
@@ -232,11 +230,10 @@ public final class ScrubParticipant implements BackgroundTask.Work, AutoCloseabl
     long startNanos = System.nanoTime();
     while (!remaining.isEmpty() && System.nanoTime() - startNanos < STEP_NANOS) {
       Path file = remaining.remove();
-      withEngine(
-          engine -> {
-            engine.verifyChecksums(file);
-            return true;
-          });
+      withEngine(engine -> {
+        engine.verifyChecksums(file);
+        return true;
+      });
     }
     return CompareReply.newBuilder().setMore(!remaining.isEmpty());
   }

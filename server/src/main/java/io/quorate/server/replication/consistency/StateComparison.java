@@ -269,17 +269,12 @@ final class StateComparison {
       var records =
           new TreeMap<ByteString, Map<String, RecordDigest>>(
               ByteString.unsignedLexicographicalComparator());
-      replies.forEach(
-          (id, reply) ->
-              reply.getListedList().stream()
-                  .filter(
-                      item ->
-                          reached.isEmpty() || END_KEY_ORDER.compare(item.getKey(), reached) < 0)
-                  .forEach(
-                      item ->
-                          records
-                              .computeIfAbsent(item.getKey(), _ -> new HashMap<>())
-                              .put(id, item)));
+      replies.forEach((id, reply) ->
+          reply.getListedList().stream()
+              .filter(
+                  item -> reached.isEmpty() || END_KEY_ORDER.compare(item.getKey(), reached) < 0)
+              .forEach(item ->
+                  records.computeIfAbsent(item.getKey(), _ -> new HashMap<>()).put(id, item)));
       records.forEach((key, found) -> evaluate(family, key, replies.keySet(), found));
       if (reached.equals(end)) {
         return;

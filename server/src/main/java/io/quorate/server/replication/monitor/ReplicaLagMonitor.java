@@ -101,11 +101,10 @@ public final class ReplicaLagMonitor {
    */
   public boolean othersHaveSpace() {
     return replicator.otherMemberIds().stream()
-        .allMatch(
-            id -> {
-              Progress report = progress.get(id);
-              return report != null && !report.getDiskFull() && replicator.isResponsive(id);
-            });
+        .allMatch(id -> {
+          Progress report = progress.get(id);
+          return report != null && !report.getDiskFull() && replicator.isResponsive(id);
+        });
   }
 
   /**
@@ -180,11 +179,10 @@ public final class ReplicaLagMonitor {
     TrackedReplica entry = tracked.computeIfAbsent(id, _ -> new TrackedReplica(now));
     replicator
         .sinceLastReply(id)
-        .ifPresent(
-            since -> {
-              entry.lastContactNanos = now - since.toNanos();
-              entry.hasResponded = true;
-            });
+        .ifPresent(since -> {
+          entry.lastContactNanos = now - since.toNanos();
+          entry.hasResponded = true;
+        });
     ReplicaStatus.Builder replica =
         ReplicaStatus.newBuilder()
             .setNodeId(id)

@@ -107,11 +107,10 @@ public final class ReplicaStatusPublisher implements BackgroundTask.Work {
             lastBroadcast.replicas().stream()
                 .filter(status -> !status.getNodeId().equals(replicator.self()))
                 .map(status -> isLeader ? withConnection(status, status.getNodeId()) : status))
-        .map(
-            status ->
-                isWitness.test(status.getNodeId())
-                    ? status.toBuilder().setServesReads(false).build()
-                    : status)
+        .map(status ->
+            isWitness.test(status.getNodeId())
+                ? status.toBuilder().setServesReads(false).build()
+                : status)
         .toList();
   }
 
@@ -168,11 +167,8 @@ public final class ReplicaStatusPublisher implements BackgroundTask.Work {
   /** Returns whether clients should read from the given member. */
   public boolean servesReads(String id) {
     return all().stream()
-        .noneMatch(
-            status ->
-                status.getNodeId().equals(id)
-                    && status.hasServesReads()
-                    && !status.getServesReads());
+        .noneMatch(status ->
+            status.getNodeId().equals(id) && status.hasServesReads() && !status.getServesReads());
   }
 
   private ReplicaStatus ownStatus(Broadcast last) {
@@ -212,11 +208,10 @@ public final class ReplicaStatusPublisher implements BackgroundTask.Work {
     ReplicaStatus.Builder self =
         reported
             .map(ReplicaStatus::toBuilder)
-            .orElseGet(
-                () ->
-                    ReplicaStatus.newBuilder()
-                        .setNodeId(replicator.self())
-                        .setId(replicator.membership().nameOf(replicator.self())));
+            .orElseGet(() ->
+                ReplicaStatus.newBuilder()
+                    .setNodeId(replicator.self())
+                    .setId(replicator.membership().nameOf(replicator.self())));
     Duration maxStaleness = age.plusMillis(Math.max(0, self.getLagMs()));
     boolean syncing = unknown || ReplicaState.of(self.getReplicaState()) == ReplicaState.SYNCING;
     classifier.classify(self, maxStaleness, age, syncing);

@@ -188,10 +188,9 @@ final class EpochPlanner {
 
   private static List<EpochHistory.Ancestor> ancestors(TermIndex start, GroupSpec last) {
     return EpochHistory.ancestorsUpTo(start, last)
-        .orElseThrow(
-            () ->
-                RequestException.refused(
-                    "the backup belongs to a history that this cluster does not know; restore it"
-                        + " into new data directories"));
+        .orElseThrow(() ->
+            RequestException.refused(
+                "the backup belongs to a history that this cluster does not know; restore it"
+                    + " into new data directories"));
   }
 }

@@ -335,9 +335,8 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
     TermIndex bestEnd = end(best());
     return byId.values().stream()
         .filter(reply -> reply.getFloorTerm() > 0)
-        .filter(
-            reply ->
-                new TermIndex(reply.getFloorTerm(), reply.getFloorIndex()).compareTo(bestEnd) > 0)
+        .filter(reply ->
+            new TermIndex(reply.getFloorTerm(), reply.getFloorIndex()).compareTo(bestEnd) > 0)
         .map(PromotionStepReply::getNodeId)
         .collect(Collectors.toSet());
   }

@@ -73,10 +73,9 @@ record PromotionPlanner(Promotion request, @Nullable ReplicationModeChange modeC
               Comparator.comparing(
                       (PromotionStepReply reply) -> reply.getIneligibleReason().isEmpty())
                   .thenComparing(MemberStates::end))
-          .orElseThrow(
-              () ->
-                  RequestException.refused(
-                      "no replica is reachable" + PromotionErrorBuilder.recoveryAdvice(states)))
+          .orElseThrow(() ->
+              RequestException.refused(
+                  "no replica is reachable" + PromotionErrorBuilder.recoveryAdvice(states)))
           .getNodeId();
     }
     List<GroupSpec.Member> named = findMembers(states, node);
@@ -283,14 +282,12 @@ record PromotionPlanner(Promotion request, @Nullable ReplicationModeChange modeC
         .filter(successor -> !successor.getIneligibleReason().isEmpty())
         // Never reject the current leader, because it may be the only possible primary.
         .filter(successor -> !target.equals(states.leader()))
-        .filter(
-            successor ->
-                states.byId().values().stream()
-                    .anyMatch(other -> other.getIneligibleReason().isEmpty()))
-        .map(
-            successor ->
-                "%s cannot be the primary: %s"
-                    .formatted(successor.getName(), successor.getIneligibleReason()));
+        .filter(successor ->
+            states.byId().values().stream()
+                .anyMatch(other -> other.getIneligibleReason().isEmpty()))
+        .map(successor ->
+            "%s cannot be the primary: %s"
+                .formatted(successor.getName(), successor.getIneligibleReason()));
   }
 
   /**

@@ -169,10 +169,9 @@ final class PromotionRpcClient {
         .peer(states.best().getNodeId())
         .flatMap(best -> awaitReply(send(best, request, SEAL_TIMEOUT)))
         .filter(PromotionStepReply::hasUncommitted)
-        .orElseThrow(
-            () ->
-                RequestException.unavailable(
-                    states.best().getName() + " did not report its uncommitted writes; try again"))
+        .orElseThrow(() ->
+            RequestException.unavailable(
+                states.best().getName() + " did not report its uncommitted writes; try again"))
         .getUncommitted();
   }
 
@@ -271,9 +270,8 @@ final class PromotionRpcClient {
       boolean all = pollAllAfter.isPast();
       if (next.peers().stream()
           .filter(member -> all || member.id().equals(firstPrimary))
-          .map(
-              member ->
-                  awaitReply(send(member, request(QueryState.getDefaultInstance()), QUERY_TIMEOUT)))
+          .map(member ->
+              awaitReply(send(member, request(QueryState.getDefaultInstance()), QUERY_TIMEOUT)))
           .flatMap(Optional::stream)
           .filter(reply -> GroupSpec.of(reply.getGroup()).epoch() >= next.epoch())
           .anyMatch(PromotionStepReply::getServing)) {
@@ -320,12 +318,11 @@ final class PromotionRpcClient {
       }
     }
     Map<String, PromotionStepReply> replies = new TreeMap<>();
-    pending.forEach(
-        (id, reply) ->
-            awaitReply(reply)
-                // Check the sender's ID, because a new node may have reused the member's address.
-                .filter(received -> received.getNodeId().equals(id))
-                .ifPresent(received -> replies.put(id, received)));
+    pending.forEach((id, reply) ->
+        awaitReply(reply)
+            // Check the sender's ID, because a new node may have reused the member's address.
+            .filter(received -> received.getNodeId().equals(id))
+            .ifPresent(received -> replies.put(id, received)));
     return replies;
   }
 
@@ -350,21 +347,20 @@ final class PromotionRpcClient {
    */
   private void failIfUnresponsive(
       GroupSpec.Member member, CompletableFuture<PromotionStepReply> reply) {
-    AFTER_PROBE_INTERVAL.execute(
-        () -> {
-          if (reply.isDone()) {
-            return;
-          }
-          NodeThreads.whenDone(
-              probe(member),
-              (_, failure) -> {
-                if (failure == null) {
-                  failIfUnresponsive(member, reply);
-                } else {
-                  reply.completeExceptionally(failure);
-                }
-              });
-        });
+    AFTER_PROBE_INTERVAL.execute(() -> {
+      if (reply.isDone()) {
+        return;
+      }
+      NodeThreads.whenDone(
+          probe(member),
+          (_, failure) -> {
+            if (failure == null) {
+              failIfUnresponsive(member, reply);
+            } else {
+              reply.completeExceptionally(failure);
+            }
+          });
+    });
   }
 
   private boolean responds(GroupSpec.Member member) {

@@ -94,9 +94,8 @@ record ReplicationModeChange(String mode, int syncQuorum) {
         elected && !mode.equals("sync") ? 0 : ReplicaSet.desiredQuorum(mode, syncQuorum, 1) - 1;
     long available =
         states.byId().values().stream()
-            .filter(
-                reply ->
-                    states.best().getLastIndex() - reply.getLastIndex() <= PromotionPlanner.MAX_LAG)
+            .filter(reply ->
+                states.best().getLastIndex() - reply.getLastIndex() <= PromotionPlanner.MAX_LAG)
             .map(PromotionStepReply::getNodeId)
             .filter(id -> !id.equals(states.leader()) && !states.witnesses().contains(id))
             .count();

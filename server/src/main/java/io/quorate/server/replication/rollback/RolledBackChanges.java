@@ -173,11 +173,10 @@ final class RolledBackChanges {
     if (name.collection.isEmpty()) {
       state
           .get(Bytes.wrap(name.key.toByteArray()))
-          .ifPresent(
-              found ->
-                  record
-                      .setValue(ByteString.copyFrom(found.value().array()))
-                      .setTtlMs(found.hasTtl() ? Math.max(1, found.ttlMs()) : 0));
+          .ifPresent(found ->
+              record
+                  .setValue(ByteString.copyFrom(found.value().array()))
+                  .setTtlMs(found.hasTtl() ? Math.max(1, found.ttlMs()) : 0));
     } else {
       document(name).ifPresent(record::setDocument);
     }

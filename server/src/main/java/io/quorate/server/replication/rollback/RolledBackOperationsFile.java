@@ -142,14 +142,13 @@ final class RolledBackOperationsFile implements AutoCloseable {
     ObjectNode json = JSON.createObjectNode();
     message
         .getAllFields()
-        .forEach(
-            (field, value) -> {
-              if (value instanceof ByteString bytes && !bytes.isValidUtf8()) {
-                json.put(field.getName() + "_base64", bytes.toByteArray());
-              } else {
-                json.set(field.getName(), toJson(value));
-              }
-            });
+        .forEach((field, value) -> {
+          if (value instanceof ByteString bytes && !bytes.isValidUtf8()) {
+            json.put(field.getName() + "_base64", bytes.toByteArray());
+          } else {
+            json.set(field.getName(), toJson(value));
+          }
+        });
     return json;
   }
 

@@ -409,20 +409,19 @@ public final class SnapshotFetcher implements AutoCloseable {
       try {
         for (ManifestFile file : files) {
           var _ =
-              downloads.submit(
-                  () -> {
-                    // After a failure, the next download would be interrupted and wasted.
-                    try {
-                      if (!failed.get()) {
-                        new FileDownload(staging, file, this::onReceived)
-                            .run(offset -> source.read(address, id, file.name(), offset));
-                      }
-                    } catch (IOException | RuntimeException e) {
-                      failed.set(true);
-                      throw e;
-                    }
-                    return file;
-                  });
+              downloads.submit(() -> {
+                // After a failure, the next download would be interrupted and wasted.
+                try {
+                  if (!failed.get()) {
+                    new FileDownload(staging, file, this::onReceived)
+                        .run(offset -> source.read(address, id, file.name(), offset));
+                  }
+                } catch (IOException | RuntimeException e) {
+                  failed.set(true);
+                  throw e;
+                }
+                return file;
+              });
         }
         for (int i = 0; i < files.size(); i++) {
           downloads.take().get();

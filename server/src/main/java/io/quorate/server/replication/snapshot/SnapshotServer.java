@@ -167,12 +167,11 @@ public final class SnapshotServer implements AutoCloseable {
     Origin origin =
         groups
             .apply(group)
-            .orElseThrow(
-                () ->
-                    RequestException.refused(
-                        "cannot create a snapshot of group "
-                            + group
-                            + ", which is not open on this node"));
+            .orElseThrow(() ->
+                RequestException.refused(
+                    "cannot create a snapshot of group "
+                        + group
+                        + ", which is not open on this node"));
     Optional<RetainedSnapshot> previous =
         retained.values().stream().filter(snapshot -> snapshot.isFor(group, requester)).findFirst();
     if (previous.isPresent()) {

@@ -46,11 +46,10 @@ public final class Embedders implements AutoCloseable {
 
   /** Created on first use, because most nodes never need its threads and TLS context. */
   private final Supplier<HttpClient> http =
-      Suppliers.memoize(
-          () -> {
-            used = true;
-            return EmbeddingClient.newHttpClient();
-          });
+      Suppliers.memoize(() -> {
+        used = true;
+        return EmbeddingClient.newHttpClient();
+      });
 
   public Embedders(NodeConfig config, RequestMemoryLimiter limiter) {
     this.config = config;

@@ -89,24 +89,23 @@ public record EmbeddingWrites(
   private CompletableFuture<WriteReply> earlierResult(
       WriteRequest write, RequestException failure, RequestContext context) {
     return submit(lookup(write), context)
-        .thenApply(
-            reply -> {
-              ResolveResult resolved = reply.getResult().getResolve();
-              if (resolved.getApplied()) {
-                // A watch that started at the lookup's revision would miss the writes in between.
-                var result = resolved.getResult();
-                long revision = AppliedCommand.stateRevision(result);
-                return reply.toBuilder()
-                    .setResult(result.toBuilder().setObservedRevision(revision))
-                    .setToken(reply.getToken().toBuilder().setRevision(revision))
-                    .setDuplicate(true)
-                    .build();
-              }
-              if (reply.getDuplicate() || reply.getResult().hasRejected()) {
-                return reply;
-              }
-              throw failure;
-            });
+        .thenApply(reply -> {
+          ResolveResult resolved = reply.getResult().getResolve();
+          if (resolved.getApplied()) {
+            // A watch that started at the lookup's revision would miss the writes in between.
+            var result = resolved.getResult();
+            long revision = AppliedCommand.stateRevision(result);
+            return reply.toBuilder()
+                .setResult(result.toBuilder().setObservedRevision(revision))
+                .setToken(reply.getToken().toBuilder().setRevision(revision))
+                .setDuplicate(true)
+                .build();
+          }
+          if (reply.getDuplicate() || reply.getResult().hasRejected()) {
+            return reply;
+          }
+          throw failure;
+        });
   }
 
   /** Returns a request that changes no data, and that finds the recorded result of a write. */

@@ -142,20 +142,17 @@ final class HeavyHitters<K> {
   /** Returns the entries in no particular order, each with its candidate for the main client. */
   LoadRanking entries(Measure measure) {
     var ranking = LoadRanking.newBuilder().setEstimated(evicted);
-    counters.forEach(
-        (name, own) -> {
-          var cost =
-              new Cost(
-                  own.requests.total, own.bytes.total, own.nanos.total, own.scanned, own.refused);
-          Counter ranked = own.of(measure);
-          ranking.addEntries(
-              describe
-                  .apply(name)
-                  .setLoad(cost.toProto())
-                  .setMainClient(ranked.candidate)
-                  .setMainClientAmount(
-                      ranked.candidateTotal / (measure == Measure.TIME ? 1000 : 1)));
-        });
+    counters.forEach((name, own) -> {
+      var cost =
+          new Cost(own.requests.total, own.bytes.total, own.nanos.total, own.scanned, own.refused);
+      Counter ranked = own.of(measure);
+      ranking.addEntries(
+          describe
+              .apply(name)
+              .setLoad(cost.toProto())
+              .setMainClient(ranked.candidate)
+              .setMainClientAmount(ranked.candidateTotal / (measure == Measure.TIME ? 1000 : 1)));
+    });
     return ranking.build();
   }
 }

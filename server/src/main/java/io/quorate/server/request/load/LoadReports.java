@@ -59,21 +59,19 @@ public final class LoadReports {
     LoadFigures total = sum(parts, TopReport::getTotal);
     var clients = rank(parts.stream().map(TopReport::getClients).toList(), Measure.REQUESTS);
     List<DominantClient> dominant = new ArrayList<>();
-    FIGURES.forEach(
-        (name, figure) ->
-            clients.getEntriesList().stream()
-                .filter(entry -> figure.applyAsLong(entry.getLoad()) > 0)
-                .max(Comparator.comparing(LoadEntry::getLoad, comparingLong(figure)))
-                .ifPresent(
-                    entry -> {
-                      float amount = figure.applyAsLong(entry.getLoad());
-                      dominant.add(
-                          DominantClient.newBuilder()
-                              .setFigure(name)
-                              .setClient(entry.getClient())
-                              .setPercent(Math.round(100 * amount / figure.applyAsLong(total)))
-                              .build());
-                    }));
+    FIGURES.forEach((name, figure) ->
+        clients.getEntriesList().stream()
+            .filter(entry -> figure.applyAsLong(entry.getLoad()) > 0)
+            .max(Comparator.comparing(LoadEntry::getLoad, comparingLong(figure)))
+            .ifPresent(entry -> {
+              float amount = figure.applyAsLong(entry.getLoad());
+              dominant.add(
+                  DominantClient.newBuilder()
+                      .setFigure(name)
+                      .setClient(entry.getClient())
+                      .setPercent(Math.round(100 * amount / figure.applyAsLong(total)))
+                      .build());
+            }));
     return dominant;
   }
 

@@ -170,14 +170,13 @@ final class SlowRequests {
 
   private static Stream<String> names(Fields filter) {
     return filter.getFieldsList().stream()
-        .flatMap(
-            field ->
-                switch (field.getName()) {
-                  case "$and", "$or" ->
-                      field.getValue().getList().getValuesList().stream()
-                          .flatMap(operand -> names(operand.getObject()));
-                  case "$not" -> names(field.getValue().getObject());
-                  default -> Stream.of(field.getName());
-                });
+        .flatMap(field ->
+            switch (field.getName()) {
+              case "$and", "$or" ->
+                  field.getValue().getList().getValuesList().stream()
+                      .flatMap(operand -> names(operand.getObject()));
+              case "$not" -> names(field.getValue().getObject());
+              default -> Stream.of(field.getName());
+            });
   }
 }

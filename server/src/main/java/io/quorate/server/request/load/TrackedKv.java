@@ -97,12 +97,11 @@ record TrackedKv(KvApi api, LoadTracker tracker) implements WriteApi, ReadApi, W
         List.of(target),
         new Cost(1, request.getSerializedSize(), 0, 0),
         tracker.now());
-    return opened.thenApply(
-        stream -> {
-          var watch = new TrackedWatch(stream, caller, target, tracker);
-          tracker.watches.add(watch);
-          return watch;
-        });
+    return opened.thenApply(stream -> {
+      var watch = new TrackedWatch(stream, caller, target, tracker);
+      tracker.watches.add(watch);
+      return watch;
+    });
   }
 
   /** Finds the timer of each write while its batch is being submitted. */
@@ -158,35 +157,33 @@ record TrackedKv(KvApi api, LoadTracker tracker) implements WriteApi, ReadApi, W
 
     <R extends Message> CompletableFuture<R> track(
         Message request, Enum<?> operation, RequestTimer timer, CompletableFuture<R> result) {
-      return result.whenComplete(
-          (reply, failure) -> {
-            long now = tracker.now();
-            long bytes =
-                request.getSerializedSize() + (reply == null ? 0L : reply.getSerializedSize());
-            Cost cost = forwarded ? timer.cost(0, 0) : timer.cost(1, bytes);
-            List<Target> targets =
-                request instanceof WriteRequest write
-                    ? Target.allOf(write.getOperation())
-                    : Target.allOf((ReadRequest) request);
-            tracker.add(client, targets, cost, now);
-            if ((now - startNanos >= tracker.slowNanos || SlowRequests.scansMuch(operation, cost))
-                && tracker.slow.sample(client, operation, now)) {
-              long micros = (now - startNanos) / 1000;
-              var slow =
-                  SlowRequest.newBuilder()
-                      .setClient(client)
-                      .setOperation(Ascii.toLowerCase(operation.name()))
-                      .addAllFields(SlowRequests.fields(request))
-                      .setOutcome(Ascii.toLowerCase(outcome(reply, failure)))
-                      .setDurationMicros(micros)
-                      .addAllPhases(timer.phases(micros))
-                      .setLoad(cost.toProto());
-              if (!targets.isEmpty()) {
-                slow.setTarget(targets.getFirst().toProto());
-              }
-              tracker.slow.add(slow, forwarded);
-            }
-          });
+      return result.whenComplete((reply, failure) -> {
+        long now = tracker.now();
+        long bytes = request.getSerializedSize() + (reply == null ? 0L : reply.getSerializedSize());
+        Cost cost = forwarded ? timer.cost(0, 0) : timer.cost(1, bytes);
+        List<Target> targets =
+            request instanceof WriteRequest write
+                ? Target.allOf(write.getOperation())
+                : Target.allOf((ReadRequest) request);
+        tracker.add(client, targets, cost, now);
+        if ((now - startNanos >= tracker.slowNanos || SlowRequests.scansMuch(operation, cost))
+            && tracker.slow.sample(client, operation, now)) {
+          long micros = (now - startNanos) / 1000;
+          var slow =
+              SlowRequest.newBuilder()
+                  .setClient(client)
+                  .setOperation(Ascii.toLowerCase(operation.name()))
+                  .addAllFields(SlowRequests.fields(request))
+                  .setOutcome(Ascii.toLowerCase(outcome(reply, failure)))
+                  .setDurationMicros(micros)
+                  .addAllPhases(timer.phases(micros))
+                  .setLoad(cost.toProto());
+          if (!targets.isEmpty()) {
+            slow.setTarget(targets.getFirst().toProto());
+          }
+          tracker.slow.add(slow, forwarded);
+        }
+      });
     }
   }
 

@@ -71,22 +71,21 @@ public final class LockService implements LockApi, AutoCloseable {
   @Override
   public CompletableFuture<AcquireLockReply> acquire(
       AcquireLockRequest request, RequestContext context) {
-    return AsyncCalls.call(
-        () -> {
-          validate(request);
-          var acquisition =
-              new Acquisition(request, new LockStore(kv, context), queues, epochOfRevision);
-          var reply = new CompletableFuture<AcquireLockReply>();
-          Registration slot;
-          try {
-            slot = admit(request, context.caller());
-          } catch (LimitExceededException e) {
-            return acquireIfFree(request, context, e);
-          }
-          // The executor rejects a task only after close(), when the count no longer matters.
-          threads.execute(() -> run(acquisition, slot, reply));
-          return reply;
-        });
+    return AsyncCalls.call(() -> {
+      validate(request);
+      var acquisition =
+          new Acquisition(request, new LockStore(kv, context), queues, epochOfRevision);
+      var reply = new CompletableFuture<AcquireLockReply>();
+      Registration slot;
+      try {
+        slot = admit(request, context.caller());
+      } catch (LimitExceededException e) {
+        return acquireIfFree(request, context, e);
+      }
+      // The executor rejects a task only after close(), when the count no longer matters.
+      threads.execute(() -> run(acquisition, slot, reply));
+      return reply;
+    });
   }
 
   /** Counts a request that may wait. Any other is short, and is limited only by its memory. */
@@ -121,40 +120,35 @@ public final class LockService implements LockApi, AutoCloseable {
   @Override
   public CompletableFuture<ReleaseLockReply> release(
       ReleaseLockRequest request, RequestContext context) {
-    return AsyncCalls.call(
-        () -> {
-          LockKeys keys = LockKeys.of(request.getName());
-          long lease = request.getLeaseId();
-          validateLease(lease);
-          // If the next waiter's claim follows, the release waits for it to share its log entry.
-          CompletableFuture<WriteReply> write =
-              new LockStore(kv, context)
-                  .write(keys.release(lease), queues.canHandOver(keys, lease));
-          if (!write.isCompletedExceptionally()) {
-            queues.handOver(keys, lease);
-          }
-          return write.thenApply(
-              reply ->
-                  ReleaseLockReply.newBuilder()
-                      .setReleased(reply.getResult().getTransaction().getSucceeded())
-                      .build());
-        });
+    return AsyncCalls.call(() -> {
+      LockKeys keys = LockKeys.of(request.getName());
+      long lease = request.getLeaseId();
+      validateLease(lease);
+      // If the next waiter's claim follows, the release waits for it to share its log entry.
+      CompletableFuture<WriteReply> write =
+          new LockStore(kv, context).write(keys.release(lease), queues.canHandOver(keys, lease));
+      if (!write.isCompletedExceptionally()) {
+        queues.handOver(keys, lease);
+      }
+      return write.thenApply(reply ->
+          ReleaseLockReply.newBuilder()
+              .setReleased(reply.getResult().getTransaction().getSucceeded())
+              .build());
+    });
   }
 
   @Override
   public CompletableFuture<ReadReply> holder(
       String name, ReadOptions options, RequestContext context) {
-    return AsyncCalls.call(
-        () -> {
-          var get = Get.newBuilder().setKey(LockKeys.of(name).holder());
-          return kv.reads()
-              .read(ReadRequest.newBuilder().setOptions(options).setGet(get).build(), context)
-              .thenApply(
-                  reply ->
-                      reply.getGet().getKv().getLeaseId() != 0
-                          ? reply
-                          : reply.toBuilder().setGet(GetResult.getDefaultInstance()).build());
-        });
+    return AsyncCalls.call(() -> {
+      var get = Get.newBuilder().setKey(LockKeys.of(name).holder());
+      return kv.reads()
+          .read(ReadRequest.newBuilder().setOptions(options).setGet(get).build(), context)
+          .thenApply(reply ->
+              reply.getGet().getKv().getLeaseId() != 0
+                  ? reply
+                  : reply.toBuilder().setGet(GetResult.getDefaultInstance()).build());
+    });
   }
 
   private static void validate(AcquireLockRequest request) {

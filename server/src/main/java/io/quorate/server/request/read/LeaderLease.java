@@ -55,11 +55,10 @@ public final class LeaderLease {
    */
   synchronized Optional<ConfirmedReadIndex> held(long term) {
     return lastConfirmed(term)
-        .filter(
-            round ->
-                !suspended
-                    && (!wasSuspended || round.asOfNanos() - notBefore >= 0)
-                    && nanoTime.getAsLong() - round.asOfNanos() < durationNanos);
+        .filter(round ->
+            !suspended
+                && (!wasSuspended || round.asOfNanos() - notBefore >= 0)
+                && nanoTime.getAsLong() - round.asOfNanos() < durationNanos);
   }
 
   /**

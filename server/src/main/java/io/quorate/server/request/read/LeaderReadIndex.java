@@ -115,10 +115,9 @@ public final class LeaderReadIndex implements AutoCloseable {
     }
     return lease
         .held(leadership.term())
-        .map(
-            round ->
-                CompletableFuture.completedFuture(
-                    new ConfirmedReadIndex(round.term(), index, round.asOfNanos(), true)))
+        .map(round ->
+            CompletableFuture.completedFuture(
+                new ConfirmedReadIndex(round.term(), index, round.asOfNanos(), true)))
         .orElseGet(this::confirm);
   }
 
@@ -135,9 +134,8 @@ public final class LeaderReadIndex implements AutoCloseable {
     }
     return lease
         .lastConfirmed(leadership.term())
-        .filter(
-            round ->
-                nanoTime.getAsLong() - round.asOfNanos() < consensus.minElectionTimeout().toNanos())
+        .filter(round ->
+            nanoTime.getAsLong() - round.asOfNanos() < consensus.minElectionTimeout().toNanos())
         .map(CompletableFuture::completedFuture)
         .orElseGet(this::confirm);
   }
@@ -169,13 +167,12 @@ public final class LeaderReadIndex implements AutoCloseable {
                   RequestException.invalid(
                       "no read index is needed for " + request.getConsistency()));
         };
-    return point.thenApply(
-        confirmedPoint ->
-            ReadIndexReply.newBuilder()
-                .setTerm(confirmedPoint.term())
-                .setIndex(confirmedPoint.index())
-                .setConfirmedAgeMs(confirmedPoint.ageMs(nanoTime.getAsLong()))
-                .build());
+    return point.thenApply(confirmedPoint ->
+        ReadIndexReply.newBuilder()
+            .setTerm(confirmedPoint.term())
+            .setIndex(confirmedPoint.index())
+            .setConfirmedAgeMs(confirmedPoint.ageMs(nanoTime.getAsLong()))
+            .build());
   }
 
   /**

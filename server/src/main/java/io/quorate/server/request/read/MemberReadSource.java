@@ -89,15 +89,14 @@ public final class MemberReadSource implements ReadSource {
     return transport
         .request(nodeId, PeerFrame.newBuilder().setPageRequest(request).build(), deadline)
         .thenApply(PeerFrame::getPage)
-        .exceptionally(
-            failure -> {
-              throw ExceptionCauses.of(failure) instanceof RequestException rejection
-                  ? rejection
-                  : ScanCursorTable.expired(
-                      "the scan's snapshot is on "
-                          + consensus.membership().nameOf(nodeId)
-                          + ", which does not respond");
-            });
+        .exceptionally(failure -> {
+          throw ExceptionCauses.of(failure) instanceof RequestException rejection
+              ? rejection
+              : ScanCursorTable.expired(
+                  "the scan's snapshot is on "
+                      + consensus.membership().nameOf(nodeId)
+                      + ", which does not respond");
+        });
   }
 
   private String leaderAddress() {

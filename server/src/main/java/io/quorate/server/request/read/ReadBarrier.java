@@ -191,11 +191,10 @@ final class ReadBarrier {
     CompletableFuture<ReadCondition> condition =
         source
             .readIndex(level, deadline)
-            .thenApply(
-                point ->
-                    strict
-                        ? new ReadCondition.Confirmed(point)
-                        : new ReadCondition.Bounded(point, maxMs));
+            .thenApply(point ->
+                strict
+                    ? new ReadCondition.Confirmed(point)
+                    : new ReadCondition.Bounded(point, maxMs));
     return awaitApplied(
         condition.exceptionallyCompose(failure -> boundedReadFailure(maxMs, failure)), deadline);
   }
@@ -269,14 +268,13 @@ final class ReadBarrier {
 
   private <B extends ReadCondition> CompletableFuture<ReadCondition> awaitApplied(
       CompletableFuture<B> condition, Deadline deadline) {
-    return condition.thenCompose(
-        reached -> {
-          CompletableFuture<Void> applied = state.awaitApplied(reached.index(), term(reached));
-          if (!applied.isDone()) {
-            applied.orTimeout(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS);
-          }
-          return applied.thenApply(_ -> onApplied(reached));
-        });
+    return condition.thenCompose(reached -> {
+      CompletableFuture<Void> applied = state.awaitApplied(reached.index(), term(reached));
+      if (!applied.isDone()) {
+        applied.orTimeout(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS);
+      }
+      return applied.thenApply(_ -> onApplied(reached));
+    });
   }
 
   private static long term(ReadCondition condition) {

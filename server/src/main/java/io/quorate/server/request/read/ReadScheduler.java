@@ -189,11 +189,10 @@ final class ReadScheduler implements AutoCloseable {
       long queuedNanos = nanoTime.getAsLong() - submittedNanos;
       try {
         checkWanted();
-        return read.apply(
-            opened -> {
-              view = opened;
-              return opened.metered(this);
-            });
+        return read.apply(opened -> {
+          view = opened;
+          return opened.metered(this);
+        });
       } finally {
         endIdleTime();
         RequestTrace trace = call.trace();

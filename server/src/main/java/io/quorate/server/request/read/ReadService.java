@@ -227,35 +227,34 @@ public final class ReadService implements ReadApi, AutoCloseable {
   }
 
   private CompletableFuture<ReadReply> dispatch(ReadRequest request, RequestContext call) {
-    return failures.guard(
-        () -> {
-          if (request.hasScan()) {
-            return readPage(request.getScan(), request.getOptions(), call);
-          }
-          ReadQuery query = ReadQuery.of(request, call);
-          return serve(
-              request.getOptions(),
-              call,
-              new ReadOperation<ReadReply.Builder, ReadReply>() {
-                @Override
-                public boolean isLongRunning() {
-                  return query.isLongRunning();
-                }
+    return failures.guard(() -> {
+      if (request.hasScan()) {
+        return readPage(request.getScan(), request.getOptions(), call);
+      }
+      ReadQuery query = ReadQuery.of(request, call);
+      return serve(
+          request.getOptions(),
+          call,
+          new ReadOperation<ReadReply.Builder, ReadReply>() {
+            @Override
+            public boolean isLongRunning() {
+              return query.isLongRunning();
+            }
 
-                @Override
-                public ReadReply.Builder read(ReadViewHandle handle) {
-                  var reply = ReadReply.newBuilder();
-                  query.execute(handle.metered(), state.indexes(handle.generation()), reply);
-                  return reply;
-                }
+            @Override
+            public ReadReply.Builder read(ReadViewHandle handle) {
+              var reply = ReadReply.newBuilder();
+              query.execute(handle.metered(), state.indexes(handle.generation()), reply);
+              return reply;
+            }
 
-                @Override
-                public ReadReply finish(
-                    ReadReply.Builder reply, ReadViewHandle handle, ResponseHeader header) {
-                  return reply.setHeader(header).build();
-                }
-              });
-        });
+            @Override
+            public ReadReply finish(
+                ReadReply.Builder reply, ReadViewHandle handle, ResponseHeader header) {
+              return reply.setHeader(header).build();
+            }
+          });
+    });
   }
 
   @Override
@@ -318,11 +317,10 @@ public final class ReadService implements ReadApi, AutoCloseable {
       ScanRange range, PageToken token, RequestContext call) {
     ScanCursorTable.Pin pin = cursors.find(token);
     RequestContext charged = call.caller().equals(OTHER_MEMBERS) ? chargeToOwner(call, pin) : call;
-    return pin.runSerially(
-        () ->
-            scheduler.submit(
-                charged,
-                meter -> call.inPhase(Phase.EXECUTE, () -> pinnedPage(range, token, pin, meter))));
+    return pin.runSerially(() ->
+        scheduler.submit(
+            charged,
+            meter -> call.inPhase(Phase.EXECUTE, () -> pinnedPage(range, token, pin, meter))));
   }
 
   /** Charges a forwarded page, which does not name its client, to the one that started the scan. */
@@ -355,39 +353,36 @@ public final class ReadService implements ReadApi, AutoCloseable {
     CompletableFuture<ReadCondition> condition = awaitBarrier(options, call, strict);
     if (operation.isLongRunning()) {
       return condition
-          .thenCompose(
-              reached ->
-                  scheduler.submit(
-                      call,
-                      meter ->
-                          readUnder(
-                              reached,
-                              options,
-                              call,
-                              operation,
-                              strict,
-                              /* cachedOnly= */ false,
-                              meter)))
+          .thenCompose(reached ->
+              scheduler.submit(
+                  call,
+                  meter ->
+                      readUnder(
+                          reached,
+                          options,
+                          call,
+                          operation,
+                          strict,
+                          /* cachedOnly= */ false,
+                          meter)))
           .thenCompose(Function.identity());
     }
     UnaryOperator<StateView> meter = view -> view.metered(call.memory()::grow);
-    return condition.thenCompose(
-        reached -> {
-          if (operation.isSmall()) {
-            long reserved = call.memory().bytes();
-            try {
-              return readUnder(
-                  reached, options, call, operation, strict, /* cachedOnly= */ true, meter);
-            } catch (NotCachedException e) {
-              call.memory().resize(reserved);
-            }
-          }
-          return AsyncCalls.callOn(
-              executor,
-              () ->
-                  readUnder(
-                      reached, options, call, operation, strict, /* cachedOnly= */ false, meter));
-        });
+    return condition.thenCompose(reached -> {
+      if (operation.isSmall()) {
+        long reserved = call.memory().bytes();
+        try {
+          return readUnder(
+              reached, options, call, operation, strict, /* cachedOnly= */ true, meter);
+        } catch (NotCachedException e) {
+          call.memory().resize(reserved);
+        }
+      }
+      return AsyncCalls.callOn(
+          executor,
+          () ->
+              readUnder(reached, options, call, operation, strict, /* cachedOnly= */ false, meter));
+    });
   }
 
   private CompletableFuture<ReadCondition> awaitBarrier(

@@ -117,10 +117,9 @@ final class RemoteReadIndex {
       if (!pending.leader.equals(leader)) {
         // Fail the future on another thread, because its callbacks could otherwise block this one.
         var _ =
-            pending.response.completeAsync(
-                () -> {
-                  throw RequestException.unavailable("the leader changed");
-                });
+            pending.response.completeAsync(() -> {
+              throw RequestException.unavailable("the leader changed");
+            });
       }
     }
   }

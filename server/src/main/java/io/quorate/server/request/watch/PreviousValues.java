@@ -30,11 +30,10 @@ final class PreviousValues {
     return response.getEventsList().stream()
         .filter(event -> !event.hasPrevious() && !event.getSnapshot() && !createsKey(event))
         .findFirst()
-        .map(
-            event ->
-                expired(
-                    "the previous value at revision %d was not kept, for example because watch.previous_values was off or the disks were full; start a new watch with a snapshot"
-                        .formatted(event.getRevision())));
+        .map(event ->
+            expired(
+                "the previous value at revision %d was not kept, for example because watch.previous_values was off or the disks were full; start a new watch with a snapshot"
+                    .formatted(event.getRevision())));
   }
 
   private static boolean createsKey(WatchEvent event) {

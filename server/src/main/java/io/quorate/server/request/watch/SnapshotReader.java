@@ -132,22 +132,21 @@ final class SnapshotReader {
   }
 
   private List<Event> documents(StateView view, Bytes from, WatchCursor head) {
-    return view.read(
-        state -> {
-          var events = new ArrayList<Event>();
-          int[] bytes = {0};
-          DocumentScan.visit(
-              state,
-              target.name().toStringUtf8(),
-              from,
-              target.keysOnly(),
-              document -> {
-                events.add(event(document, head));
-                bytes[0] += events.getLast().heapBytes();
-                return bytes[0] < Page.MAX_BYTES;
-              });
-          return events;
-        });
+    return view.read(state -> {
+      var events = new ArrayList<Event>();
+      int[] bytes = {0};
+      DocumentScan.visit(
+          state,
+          target.name().toStringUtf8(),
+          from,
+          target.keysOnly(),
+          document -> {
+            events.add(event(document, head));
+            bytes[0] += events.getLast().heapBytes();
+            return bytes[0] < Page.MAX_BYTES;
+          });
+      return events;
+    });
   }
 
   private static Event event(Document document, WatchCursor head) {

@@ -129,14 +129,13 @@ final class WatchDispatcher implements AutoCloseable {
 
   private void signalReached() {
     WatchCursor reached = dispatched();
-    awaitedRevisions.forEach(
-        (watcher, revision) -> {
-          if (reached != null
-              && revision <= reached.revision()
-              && awaitedRevisions.remove(watcher, revision)) {
-            watcher.signal();
-          }
-        });
+    awaitedRevisions.forEach((watcher, revision) -> {
+      if (reached != null
+          && revision <= reached.revision()
+          && awaitedRevisions.remove(watcher, revision)) {
+        watcher.signal();
+      }
+    });
   }
 
   /** Returns the position up to which all changes are in the feeds, or null without watchers. */

@@ -126,12 +126,11 @@ public final class WatchManager implements WatchApi, AutoCloseable {
   @Override
   public CompletableFuture<WatchStream> watch(WatchRequest request, RequestContext context) {
     return AsyncCalls.call(() -> open(request, context))
-        .exceptionally(
-            failure -> {
-              RequestException error = source.toError(failure);
-              stats.count(error);
-              throw error;
-            });
+        .exceptionally(failure -> {
+          RequestException error = source.toError(failure);
+          stats.count(error);
+          throw error;
+        });
   }
 
   private CompletableFuture<WatchStream> open(WatchRequest request, RequestContext context) {
@@ -144,32 +143,30 @@ public final class WatchManager implements WatchApi, AutoCloseable {
     long generation = source.state().generation();
     Runnable release = count(context.caller(), target);
     return AsyncCalls.call(() -> resolve(start, WatchCursor.groupOf(groupId), request, context))
-        .<WatchStream>thenApply(
-            resolved -> {
-              if (source.state().generation() != generation) {
-                throw WatchSource.replaced();
-              }
-              return dispatcher.subscribe(
-                  target,
-                  generation,
-                  resolved.head,
-                  urgent,
-                  feed ->
-                      new Watcher(
-                          shared,
-                          context.caller().client(),
-                          feed,
-                          generation,
-                          resolved.cursor,
-                          needsLeader,
-                          release));
-            })
-        .whenComplete(
-            (_, failure) -> {
-              if (failure != null) {
-                release.run();
-              }
-            });
+        .<WatchStream>thenApply(resolved -> {
+          if (source.state().generation() != generation) {
+            throw WatchSource.replaced();
+          }
+          return dispatcher.subscribe(
+              target,
+              generation,
+              resolved.head,
+              urgent,
+              feed ->
+                  new Watcher(
+                      shared,
+                      context.caller().client(),
+                      feed,
+                      generation,
+                      resolved.cursor,
+                      needsLeader,
+                      release));
+        })
+        .whenComplete((_, failure) -> {
+          if (failure != null) {
+            release.run();
+          }
+        });
   }
 
   /** Counts a watch toward the limits until the result is run, which may happen more than once. */
@@ -215,13 +212,11 @@ public final class WatchManager implements WatchApi, AutoCloseable {
     }
     // The position fixes the events, so the node only has to show that it is in contact with the
     // leader. A recent confirmation suffices for that, which usually saves a round trip.
-    return reached.thenCompose(
-        _ ->
-            inspect(start, group, previous, WatchSource.RECENT, bounded)
-                .exceptionally(
-                    failure -> {
-                      throw isStale(failure) ? noLeader(failure) : source.toError(failure);
-                    }));
+    return reached.thenCompose(_ ->
+        inspect(start, group, previous, WatchSource.RECENT, bounded)
+            .exceptionally(failure -> {
+              throw isStale(failure) ? noLeader(failure) : source.toError(failure);
+            }));
   }
 
   private CompletableFuture<Resolved> inspect(
@@ -247,12 +242,11 @@ public final class WatchManager implements WatchApi, AutoCloseable {
         .state()
         .awaitApplied(position.index(), position.term())
         .orTimeout(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS)
-        .exceptionally(
-            failure -> {
-              throw ExceptionCauses.of(failure) instanceof TimeoutException
-                  ? WatchStart.behind(position, source.state().applied())
-                  : source.toError(failure);
-            });
+        .exceptionally(failure -> {
+          throw ExceptionCauses.of(failure) instanceof TimeoutException
+              ? WatchStart.behind(position, source.state().applied())
+              : source.toError(failure);
+        });
   }
 
   /**
@@ -263,25 +257,23 @@ public final class WatchManager implements WatchApi, AutoCloseable {
     return source
         .reads()
         .inspect(WatchSource.LOCAL, context, StateView::revision)
-        .thenCompose(
-            local ->
-                local >= revision
-                    ? CompletableFuture.completedFuture(null)
-                    : source
-                        .reads()
-                        .confirm(WatchSource.LATEST, context)
-                        .handle(
-                            (_, failure) -> {
-                              if (failure != null) {
-                                throw RequestException.unavailable(
-                                    "this node is at revision %d, and could not catch up to start the watch at revision %d; try another node. Cause: %s"
-                                        .formatted(
-                                            local,
-                                            revision + 1,
-                                            source.toError(failure).error().getMessage()));
-                              }
-                              return null;
-                            }));
+        .thenCompose(local ->
+            local >= revision
+                ? CompletableFuture.completedFuture(null)
+                : source
+                    .reads()
+                    .confirm(WatchSource.LATEST, context)
+                    .handle((_, failure) -> {
+                      if (failure != null) {
+                        throw RequestException.unavailable(
+                            "this node is at revision %d, and could not catch up to start the watch at revision %d; try another node. Cause: %s"
+                                .formatted(
+                                    local,
+                                    revision + 1,
+                                    source.toError(failure).error().getMessage()));
+                      }
+                      return null;
+                    }));
   }
 
   private static boolean isStale(Throwable failure) {

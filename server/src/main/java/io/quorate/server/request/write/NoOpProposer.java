@@ -48,12 +48,11 @@ public final class NoOpProposer implements AutoCloseable {
   private Stream<String> reachablePeers(Membership membership) {
     return Stream.concat(membership.allVoters(), membership.learners().stream())
         .filter(peer -> !peer.equals(replicator.self()))
-        .filter(
-            peer ->
-                replicator
-                    .sinceLastReply(peer)
-                    .filter(since -> since.compareTo(CONTACT_TIMEOUT) < 0)
-                    .isPresent());
+        .filter(peer ->
+            replicator
+                .sinceLastReply(peer)
+                .filter(since -> since.compareTo(CONTACT_TIMEOUT) < 0)
+                .isPresent());
   }
 
   @Override

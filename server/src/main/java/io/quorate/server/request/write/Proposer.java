@@ -562,10 +562,9 @@ public final class Proposer implements AutoCloseable {
           batch.byExecutor.values().forEach(items -> queue.finish(items, result != null));
           submitted.remove(batch);
           wakeIfReady();
-          batch.byExecutor.forEach(
-              (replyExecutor, items) ->
-                  AsyncCalls.executeOrRun(
-                      replyExecutor, () -> items.forEach(item -> item.complete(result, failure))));
+          batch.byExecutor.forEach((replyExecutor, items) ->
+              AsyncCalls.executeOrRun(
+                  replyExecutor, () -> items.forEach(item -> item.complete(result, failure))));
         });
   }
 
@@ -738,9 +737,8 @@ public final class Proposer implements AutoCloseable {
   private static void dispatch(Stream<Item> items, Consumer<Item> action) {
     items
         .collect(Collectors.groupingBy(item -> item.replyExecutor))
-        .forEach(
-            (replyExecutor, group) ->
-                AsyncCalls.executeOrRun(replyExecutor, () -> group.forEach(action)));
+        .forEach((replyExecutor, group) ->
+            AsyncCalls.executeOrRun(replyExecutor, () -> group.forEach(action)));
   }
 
   @Override

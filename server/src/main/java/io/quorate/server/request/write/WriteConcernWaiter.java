@@ -182,13 +182,12 @@ public final class WriteConcernWaiter {
       replicated =
           replicated.orTimeout(Math.max(1, deadline.remaining().toMillis()), TimeUnit.MILLISECONDS);
     }
-    return replicated.handle(
-        (holders, failure) -> {
-          if (failure != null) {
-            throw notMet(concern, index, others.size() + 1);
-          }
-          return names(membership, holders);
-        });
+    return replicated.handle((holders, failure) -> {
+      if (failure != null) {
+        throw notMet(concern, index, others.size() + 1);
+      }
+      return names(membership, holders);
+    });
   }
 
   private boolean isSatisfiedByCommit(Concern concern) {

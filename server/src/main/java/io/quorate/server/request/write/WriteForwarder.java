@@ -166,23 +166,20 @@ public final class WriteForwarder implements WriteApi {
 
   private CompletableFuture<WriteReply> replyTo(ForwardedWrite write) {
     return AsyncCalls.orTimeout(write.reply, write.deadline.remaining().plus(TIMEOUT_GRACE))
-        .whenComplete(
-            (_, failure) -> {
-              boolean timedOut = failure instanceof TimeoutException;
-              if (timedOut && write.sent) {
-                // It may still be queued on the connection, so handleResponse frees its window.
-                queue.remove(write);
-              } else {
-                queue.finish(List.of(write), failure == null);
-              }
-              if (timedOut) {
-                sendQueuedLater();
-              }
-            })
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedFuture(
-                    write.translateTimeout(ExceptionCauses.of(failure))));
+        .whenComplete((_, failure) -> {
+          boolean timedOut = failure instanceof TimeoutException;
+          if (timedOut && write.sent) {
+            // It may still be queued on the connection, so handleResponse frees its window.
+            queue.remove(write);
+          } else {
+            queue.finish(List.of(write), failure == null);
+          }
+          if (timedOut) {
+            sendQueuedLater();
+          }
+        })
+        .exceptionallyCompose(failure ->
+            CompletableFuture.failedFuture(write.translateTimeout(ExceptionCauses.of(failure))));
   }
 
   /** Keeps the work of {@link #sendQueued} off the threads of timers and of Raft. */
@@ -194,21 +191,20 @@ public final class WriteForwarder implements WriteApi {
 
   /** Sends the writes for which there is room. Call this after adding or finishing writes. */
   private void sendQueued() {
-    sender.execute(
-        () -> {
-          String leader = consensus.leadership().leader();
-          if (!leader.equals(lastLeader)) {
-            lastLeader = leader;
-            queue.resetWindows();
-          }
-          while (!holding) {
-            List<ForwardedWrite> batch = queue.take(FRAME_WRITES, FRAME_BYTES);
-            if (batch.isEmpty()) {
-              return;
-            }
-            attempt(batch);
-          }
-        });
+    sender.execute(() -> {
+      String leader = consensus.leadership().leader();
+      if (!leader.equals(lastLeader)) {
+        lastLeader = leader;
+        queue.resetWindows();
+      }
+      while (!holding) {
+        List<ForwardedWrite> batch = queue.take(FRAME_WRITES, FRAME_BYTES);
+        if (batch.isEmpty()) {
+          return;
+        }
+        attempt(batch);
+      }
+    });
   }
 
   /** Forwards writes to the current leader, or schedules a retry if no leader is known. */
@@ -227,11 +223,10 @@ public final class WriteForwarder implements WriteApi {
           notLeader(
               unreachablePrimary
                   .get()
-                  .orElseGet(
-                      () ->
-                          "this node is a replica and does not accept writes; send them to the"
-                              + " primary at "
-                              + consensus.leaderAddress()));
+                  .orElseGet(() ->
+                      "this node is a replica and does not accept writes; send them to the"
+                          + " primary at "
+                          + consensus.leaderAddress()));
       batch.forEach(write -> write.reply.completeExceptionally(rejection));
     } else {
       batch.stream()
@@ -466,11 +461,10 @@ public final class WriteForwarder implements WriteApi {
         change.complete(null);
       }
       NodeThreads.watch(
-          change.thenRun(
-              () -> {
-                queue.retry(waiting, FRAME_WRITES);
-                sendQueued();
-              }));
+          change.thenRun(() -> {
+            queue.retry(waiting, FRAME_WRITES);
+            sendQueued();
+          }));
     }
   }
 

@@ -178,21 +178,20 @@ public final class WriteService implements WriteApi {
         var proposalDone = trace == null ? item.future : ProposalTrace.follow(item, trace);
         batch.add(item);
         replies.add(
-            proposalDone.thenCompose(
-                proposal -> {
-                  String denied = proposal.applied().denied();
-                  if (!denied.isEmpty()) {
-                    authorizer.deniedAsNonOwner(
-                        call.caller(), write.getOperation().getKindCase(), denied);
-                  }
-                  return awaitReply(
-                      write.hasIdempotencyKey() ? this.replies.original(proposal) : proposal,
-                      LockWrites.needsMajority(proposed.operation(), proposal.applied().result())
-                          ? concerns.atLeastMajority(concern)
-                          : concern,
-                      deadline,
-                      trace);
-                }));
+            proposalDone.thenCompose(proposal -> {
+              String denied = proposal.applied().denied();
+              if (!denied.isEmpty()) {
+                authorizer.deniedAsNonOwner(
+                    call.caller(), write.getOperation().getKindCase(), denied);
+              }
+              return awaitReply(
+                  write.hasIdempotencyKey() ? this.replies.original(proposal) : proposal,
+                  LockWrites.needsMajority(proposed.operation(), proposal.applied().result())
+                      ? concerns.atLeastMajority(concern)
+                      : concern,
+                  deadline,
+                  trace);
+            }));
       } catch (RuntimeException failure) {
         replies.add(CompletableFuture.failedFuture(failure));
       }
@@ -258,14 +257,13 @@ public final class WriteService implements WriteApi {
     ProposedCommand proposed = ProposedCommand.of(command).by(Requester.of(caller.user(), false));
     var item = new Proposer.Item(proposed, bytes, deadline, AsyncCalls.REPLIES);
     proposer.propose(List.of(item));
-    return item.future.thenCompose(
-        proposal -> {
-          if (proposal.applied().result().hasRejected()) {
-            throw RequestException.rejected(proposal.applied().result().getRejected());
-          }
-          long index = proposal.entryIndex();
-          return concerns.await(MAJORITY, index, deadline).thenApply(_ -> index);
-        });
+    return item.future.thenCompose(proposal -> {
+      if (proposal.applied().result().hasRejected()) {
+        throw RequestException.rejected(proposal.applied().result().getRejected());
+      }
+      long index = proposal.entryIndex();
+      return concerns.await(MAJORITY, index, deadline).thenApply(_ -> index);
+    });
   }
 
   /**
@@ -293,13 +291,12 @@ public final class WriteService implements WriteApi {
     }
     return holders.isDone() && !holders.isCompletedExceptionally()
         ? CompletableFuture.completedFuture(replies.of(proposal, concern, holders.join()))
-        : holders.handle(
-            (names, failure) -> {
-              if (failure != null) {
-                throw withReply(ExceptionCauses.of(failure), proposal, concern);
-              }
-              return replies.of(proposal, concern, names);
-            });
+        : holders.handle((names, failure) -> {
+          if (failure != null) {
+            throw withReply(ExceptionCauses.of(failure), proposal, concern);
+          }
+          return replies.of(proposal, concern, names);
+        });
   }
 
   /**

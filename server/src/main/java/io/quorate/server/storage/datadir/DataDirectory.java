@@ -474,10 +474,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   private static Optional<GroupSpec> formerGroup(Path root, NodeIdentityRecord record) {
     GroupSpec entered = record.group();
     return Optional.ofNullable(record.previousGroup())
-        .filter(
-            former ->
-                entered != null
-                    && logPrecedesEpoch(entered, groupDirectory(root, entered.groupId())));
+        .filter(former ->
+            entered != null && logPrecedesEpoch(entered, groupDirectory(root, entered.groupId())));
   }
 
   /**

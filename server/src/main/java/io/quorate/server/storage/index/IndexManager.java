@@ -247,13 +247,12 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
    */
   Stream<IndexProgress> progress(long collection) {
     return Optional.ofNullable(indexes.get(collection)).stream()
-        .map(
-            each ->
-                IndexProgress.newBuilder()
-                    .setKind(kind.name)
-                    .setDocuments(each.progress().documents())
-                    .setRemainingMs(each.progress().remaining().toMillis())
-                    .build());
+        .map(each ->
+            IndexProgress.newBuilder()
+                .setKind(kind.name)
+                .setDocuments(each.progress().documents())
+                .setRemainingMs(each.progress().remaining().toMillis())
+                .build());
   }
 
   /**

@@ -57,13 +57,12 @@ final class TextIndex extends CollectionIndex<List<LiveTermStatistics>> {
   static Document document(Bytes id, SortedMap<String, List<String>> texts) {
     Document document = newDocument(id);
     document.add(new BinaryDocValuesField(HASH_FIELD, hash(texts)));
-    texts.forEach(
-        (name, values) -> {
-          for (String text : values) {
-            document.add(new TextField(WORDS + name, text, Field.Store.NO));
-            document.add(new Field(LITERALS + name, text, LITERAL_TYPE));
-          }
-        });
+    texts.forEach((name, values) -> {
+      for (String text : values) {
+        document.add(new TextField(WORDS + name, text, Field.Store.NO));
+        document.add(new Field(LITERALS + name, text, LITERAL_TYPE));
+      }
+    });
     return document;
   }
 
@@ -111,11 +110,10 @@ final class TextIndex extends CollectionIndex<List<LiveTermStatistics>> {
 
   private static BytesRef hash(SortedMap<String, List<String>> texts) {
     var all = new StringBuilder();
-    texts.forEach(
-        (name, values) -> {
-          all.append(name.length()).append(' ').append(name).append(' ').append(values.size());
-          values.forEach(text -> all.append(' ').append(text.length()).append(' ').append(text));
-        });
+    texts.forEach((name, values) -> {
+      all.append(name.length()).append(' ').append(name).append(' ').append(values.size());
+      values.forEach(text -> all.append(' ').append(text.length()).append(' ').append(text));
+    });
     return new BytesRef(RecordHasher.hash(all.toString().getBytes(UTF_8)).bytes());
   }
 

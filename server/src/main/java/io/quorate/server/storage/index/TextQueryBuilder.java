@@ -177,14 +177,13 @@ final class TextQueryBuilder {
   /** Returns a query in which each clause may match in any of the searched fields. */
   private Query combine(Map<Clause, Float> clauses, String prefix, Occur occur) {
     var all = new BooleanQuery.Builder();
-    clauses.forEach(
-        (clause, weight) -> {
-          var any = new BooleanQuery.Builder();
-          for (String name : request.fields()) {
-            any.add(new BoostQuery(clause.in(prefix + name), weight), Occur.SHOULD);
-          }
-          all.add(any.build(), occur);
-        });
+    clauses.forEach((clause, weight) -> {
+      var any = new BooleanQuery.Builder();
+      for (String name : request.fields()) {
+        any.add(new BoostQuery(clause.in(prefix + name), weight), Occur.SHOULD);
+      }
+      all.add(any.build(), occur);
+    });
     return all.build();
   }
 

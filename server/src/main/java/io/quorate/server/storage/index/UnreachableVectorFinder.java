@@ -74,12 +74,11 @@ final class UnreachableVectorFinder {
    */
   String encode() {
     var text = new StringBuilder();
-    states.forEach(
-        (key, state) -> {
-          text.append(key).append(' ').append(state.checked);
-          state.entryPoints.forEach(ordinal -> text.append(' ').append(ordinal));
-          text.append('\n');
-        });
+    states.forEach((key, state) -> {
+      text.append(key).append(' ').append(state.checked);
+      state.entryPoints.forEach(ordinal -> text.append(' ').append(ordinal));
+      text.append('\n');
+    });
     return text.toString();
   }
 

@@ -347,10 +347,9 @@ public final class LocalState implements StateAccess {
       throw rejection(halted);
     }
     return query(view)
-        .orElseThrow(
-            () ->
-                RequestException.unavailable(
-                    "this node's state is being opened or replaced; try another node"));
+        .orElseThrow(() ->
+            RequestException.unavailable(
+                "this node's state is being opened or replaced; try another node"));
   }
 
   @Override
@@ -409,14 +408,13 @@ public final class LocalState implements StateAccess {
     // If the future fails, for example because the caller timed out, remove it from the waiters so
     // that it does not leak.
     var _ =
-        waiter.future.whenComplete(
-            (done, failure) -> {
-              if (failure != null) {
-                synchronized (lock) {
-                  waiters.remove(waiter);
-                }
-              }
-            });
+        waiter.future.whenComplete((done, failure) -> {
+          if (failure != null) {
+            synchronized (lock) {
+              waiters.remove(waiter);
+            }
+          }
+        });
     return waiter.future;
   }
 

@@ -104,11 +104,10 @@ public final class StateFlusher implements AutoCloseable {
     }
     long began = System.nanoTime();
     var _ =
-        state.query(
-            engine -> {
-              engine.compactDeletedRanges();
-              return true;
-            });
+        state.query(engine -> {
+          engine.compactDeletedRanges();
+          return true;
+        });
     nextCompaction =
         Deadline.after(Duration.ofNanos(COMPACTION_PAUSE_FACTOR * (System.nanoTime() - began)));
   }

@@ -45,13 +45,12 @@ public final class DurableStorage {
     PrivateField.LOG.<MemoizedSupplier<RaftLog>>replace(
         state,
         original ->
-            MemoizedSupplier.valueOf(
-                () -> {
-                  RaftLog log = original.get();
-                  DurableLogQueue.install(log, directory);
-                  BoundedLogCache.install(log);
-                  onLogOpened.accept(log);
-                  return log;
-                }));
+            MemoizedSupplier.valueOf(() -> {
+              RaftLog log = original.get();
+              DurableLogQueue.install(log, directory);
+              BoundedLogCache.install(log);
+              onLogOpened.accept(log);
+              return log;
+            }));
   }
 }

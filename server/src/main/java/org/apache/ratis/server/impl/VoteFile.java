@@ -67,8 +67,7 @@ public final class VoteFile {
     int count = group.enumerate(threads, false);
     return Arrays.stream(threads, 0, count)
         .map(Thread::getName)
-        .anyMatch(
-            threadName ->
-                threadName.startsWith(name) && threadName.indexOf('-', name.length()) < 0);
+        .anyMatch(threadName ->
+            threadName.startsWith(name) && threadName.indexOf('-', name.length()) < 0);
   }
 }

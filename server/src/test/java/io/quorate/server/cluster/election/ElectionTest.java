@@ -390,11 +390,10 @@ class ElectionTest {
     signals.withLeader(7, "a");
     recordOf(8);
     await()
-        .untilAsserted(
-            () ->
-                assertEquals(
-                    List.of("8 a b", "7 c a", "6 a c", "5  a"),
-                    registry.elections(10).stream().map(ElectionTest::brief).toList()));
+        .untilAsserted(() ->
+            assertEquals(
+                List.of("8 a b", "7 c a", "6 a c", "5  a"),
+                registry.elections(10).stream().map(ElectionTest::brief).toList()));
   }
 
   @Test

@@ -41,11 +41,10 @@ class LeadershipHooksTest {
   private void awaitLog(LeadershipHooks hooks, Observation role, String... lines) {
     await()
         .pollInterval(Duration.ofMillis(5))
-        .untilAsserted(
-            () -> {
-              hooks.update(role);
-              assertEquals(List.of(lines), log());
-            });
+        .untilAsserted(() -> {
+          hooks.update(role);
+          assertEquals(List.of(lines), log());
+        });
   }
 
   private List<String> log() throws IOException {

@@ -168,10 +168,8 @@ class LeadershipTest {
   void stepDownWaitsForAMembershipChangeThatIsAboutToCommit() throws Exception {
     raft.configurationIndex = raft.commitIndex + 1;
     var change =
-        new FutureTask<>(
-            () ->
-                leadershipTransfer.stepDown(
-                    "step_down", "", Deadline.after(Duration.ofMinutes(1))));
+        new FutureTask<>(() ->
+            leadershipTransfer.stepDown("step_down", "", Deadline.after(Duration.ofMinutes(1))));
     Thread caller = Thread.ofPlatform().start(change);
     await()
         .pollInterval(Duration.ofMillis(1))
@@ -206,16 +204,14 @@ class LeadershipTest {
   void reportsTheSuccessorOfATargetThatFailsBeforeItIsReady() throws Exception {
     neverReady.add("b");
     var change =
-        new FutureTask<>(
-            () ->
-                leadershipTransfer.transferTo(
-                    peer("b"), "transfer", "", Deadline.after(Duration.ofMinutes(1))));
+        new FutureTask<>(() ->
+            leadershipTransfer.transferTo(
+                peer("b"), "transfer", "", Deadline.after(Duration.ofMinutes(1))));
     Thread caller = Thread.ofPlatform().start(change);
     await()
-        .until(
-            () ->
-                raft.leadership().leader().equals("b")
-                    && caller.getState() == Thread.State.TIMED_WAITING);
+        .until(() ->
+            raft.leadership().leader().equals("b")
+                && caller.getState() == Thread.State.TIMED_WAITING);
     raft.follow("c", 7);
     assertEquals("c", change.get().getLeader());
   }

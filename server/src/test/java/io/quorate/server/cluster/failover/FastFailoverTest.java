@@ -81,11 +81,10 @@ class FastFailoverTest {
               Set.of(),
               Set.of(),
               nodes.stream()
-                  .map(
-                      node ->
-                          FakeGroup.peer(
-                              node.group.self(),
-                              routes.getOrDefault(node.group.self(), node.server.address())))
+                  .map(node ->
+                      FakeGroup.peer(
+                          node.group.self(),
+                          routes.getOrDefault(node.group.self(), node.server.address())))
                   .toList());
     }
 
@@ -187,12 +186,11 @@ class FastFailoverTest {
     assertEquals(List.of("n3 in 7"), started);
     for (Node observer : List.of(best, behind)) {
       await()
-          .untilAsserted(
-              () ->
-                  assertEquals(
-                      Set.of("n2", "n3"),
-                      observer.failover.exitObservers("n1", TERM),
-                      observer.group.self()));
+          .untilAsserted(() ->
+              assertEquals(
+                  Set.of("n2", "n3"),
+                  observer.failover.exitObservers("n1", TERM),
+                  observer.group.self()));
       assertEquals(ProbeResult.EXITED, observer.failover.processState("n1"));
     }
     assertEquals(Set.of(), best.failover.exitObservers("n1", TERM - 1));

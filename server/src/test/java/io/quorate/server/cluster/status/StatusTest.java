@@ -594,12 +594,8 @@ class StatusTest {
   @Test
   void warnsIfTheRemainingMajorityNeedsALaggingVoter() {
     node("c", "follower", 1);
-    nodes.replaceAll(
-        (id, node) ->
-            node.toBuilder()
-                .setCommitIndex(5000)
-                .setAppliedIndex(id.equals("c") ? 1 : 5000)
-                .build());
+    nodes.replaceAll((id, node) ->
+        node.toBuilder().setCommitIndex(5000).setAppliedIndex(id.equals("c") ? 1 : 5000).build());
     OkToStopReply reply = okToStop("b");
     assertTrue(reply.getOk());
     assertTrue(

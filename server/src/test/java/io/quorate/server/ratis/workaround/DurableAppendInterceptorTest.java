@@ -143,13 +143,11 @@ class DurableAppendInterceptorTest {
     var request = AppendEntriesRequestProto.newBuilder().setLeaderTerm(term).build();
     var heartbeat = new Thread(() -> connection.requests.onMessage(request));
     boolean waited =
-        appends.withAppendsBlocked(
-            () -> {
-              heartbeat.start();
-              return Awaitility.await()
-                      .until(heartbeat::getState, it -> it != Thread.State.RUNNABLE)
-                  == Thread.State.BLOCKED;
-            });
+        appends.withAppendsBlocked(() -> {
+          heartbeat.start();
+          return Awaitility.await().until(heartbeat::getState, it -> it != Thread.State.RUNNABLE)
+              == Thread.State.BLOCKED;
+        });
     heartbeat.join();
     return waited;
   }

@@ -215,11 +215,10 @@ class ConsistencyCheckerTest {
   @Test
   void aVoterNeededForQuorumKeepsServing() throws InterruptedException {
     start("a", "b", "c");
-    members.forEach(
-        member ->
-            member.replicator.members(
-                List.of(FakeReplicator.peer("a"), FakeReplicator.peer("b")),
-                List.of(FakeReplicator.peer("c"))));
+    members.forEach(member ->
+        member.replicator.members(
+            List.of(FakeReplicator.peer("a"), FakeReplicator.peer("b")),
+            List.of(FakeReplicator.peer("c"))));
     putDivergentValue(members.get(1));
     runRound();
     assertEquals(List.of(), halted());

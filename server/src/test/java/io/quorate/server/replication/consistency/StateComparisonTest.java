@@ -157,11 +157,10 @@ class StateComparisonTest {
   void close() {
     members
         .values()
-        .forEach(
-            member -> {
-              member.snapshot.close();
-              member.engine.close();
-            });
+        .forEach(member -> {
+          member.snapshot.close();
+          member.engine.close();
+        });
   }
 
   @Test
@@ -196,11 +195,10 @@ class StateComparisonTest {
             .toList());
     assertTrue(
         report.getDifferencesList().stream()
-            .anyMatch(
-                difference ->
-                    difference.getKind().equals("document")
-                        && difference.getCollection().equals("people")
-                        && text(difference).equals("ada c")),
+            .anyMatch(difference ->
+                difference.getKind().equals("document")
+                    && difference.getCollection().equals("people")
+                    && text(difference).equals("ada c")),
         report::toString);
     assertFalse(report.toString().contains("bob"), report::toString);
     assertEquals(List.of("b"), report.getDifferences(2).getAbsentList());

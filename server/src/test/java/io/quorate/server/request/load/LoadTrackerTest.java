@@ -110,13 +110,12 @@ class LoadTrackerTest {
     assertEquals(
         List.of("/app/ 1 100", "/app/a: 1 50"),
         report.getPrefixes().getEntriesList().stream()
-            .map(
-                it ->
-                    "%s %d %d"
-                        .formatted(
-                            it.getTarget().getName().toStringUtf8(),
-                            it.getLoad().getRequests(),
-                            it.getLoad().getBytes()))
+            .map(it ->
+                "%s %d %d"
+                    .formatted(
+                        it.getTarget().getName().toStringUtf8(),
+                        it.getLoad().getRequests(),
+                        it.getLoad().getBytes()))
             .toList());
     assertTrue(report.getKeys().getSerializedSize() < 300);
     assertEquals(50_000, report.getWindowMs());

@@ -19,11 +19,10 @@ import org.junit.jupiter.api.Timeout;
 class RequestCoalescerTest {
   private final List<CompletableFuture<String>> started = new ArrayList<>();
   private final RequestCoalescer<String> rounds =
-      new RequestCoalescer<>(
-          () -> {
-            started.add(new CompletableFuture<>());
-            return started.getLast();
-          });
+      new RequestCoalescer<>(() -> {
+        started.add(new CompletableFuture<>());
+        return started.getLast();
+      });
 
   @Test
   void aCallerNeverJoinsARoundAlreadyInFlight() {
@@ -64,10 +63,9 @@ class RequestCoalescerTest {
   @Test
   void aRoundThatCannotBeginFailsItsCallers() {
     var broken =
-        new RequestCoalescer<String>(
-            () -> {
-              throw new IllegalStateException("cannot begin");
-            });
+        new RequestCoalescer<String>(() -> {
+          throw new IllegalStateException("cannot begin");
+        });
     assertThrows(CompletionException.class, broken.join()::join);
     assertThrows(CompletionException.class, broken.join()::join);
   }
@@ -77,11 +75,10 @@ class RequestCoalescerTest {
     AtomicInteger remaining = new AtomicInteger(100_000);
     CompletableFuture<Integer> slow = new CompletableFuture<>();
     var rounds =
-        new RequestCoalescer<>(
-            () ->
-                remaining.get() == 100_000 && remaining.decrementAndGet() > 0
-                    ? slow
-                    : CompletableFuture.completedFuture(remaining.decrementAndGet()));
+        new RequestCoalescer<>(() ->
+            remaining.get() == 100_000 && remaining.decrementAndGet() > 0
+                ? slow
+                : CompletableFuture.completedFuture(remaining.decrementAndGet()));
     CompletableFuture<Integer> last = new CompletableFuture<>();
     // Whenever a coalesced request completes, its callback immediately makes another request.
     var _ = rounds.join().thenAccept(new Rejoiner(rounds, last)::accept);

@@ -269,10 +269,9 @@ class ScanTest {
 
     service.close();
     await()
-        .until(
-            () ->
-                Thread.getAllStackTraces().keySet().stream()
-                    .noneMatch(thread -> thread.getName().equals("quorate-scan-expiry")));
+        .until(() ->
+            Thread.getAllStackTraces().keySet().stream()
+                .noneMatch(thread -> thread.getName().equals("quorate-scan-expiry")));
   }
 
   @Test

@@ -141,9 +141,8 @@ class ProposerTest {
     Deadline deadline = Deadline.after(Duration.ofSeconds(30));
     proposer.propose(
         Stream.of(PUT, new Command.SetReplicas(replicas), PUT, PUT)
-            .map(
-                element ->
-                    new Proposer.Item(ProposedCommand.of(element), 16, deadline, Runnable::run))
+            .map(element ->
+                new Proposer.Item(ProposedCommand.of(element), 16, deadline, Runnable::run))
             .toList());
     Awaitility.await().until(() -> !seen.isEmpty());
     Awaitility.await().during(Duration.ofMillis(100)).until(() -> seen.size() == 1);
@@ -286,10 +285,9 @@ class ProposerTest {
       writes.add(proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30))));
     }
     Awaitility.await()
-        .until(
-            () ->
-                nanoTime.addAndGet(Proposer.LEADER_READY_TIMEOUT.toNanos()) > 0
-                    && writes.getFirst().isDone());
+        .until(() ->
+            nanoTime.addAndGet(Proposer.LEADER_READY_TIMEOUT.toNanos()) > 0
+                && writes.getFirst().isDone());
     for (CompletableFuture<ProposalResult> write : writes) {
       assertEquals(ErrorCode.UNAVAILABLE, rejection(write).error().getCode());
     }
@@ -348,11 +346,10 @@ class ProposerTest {
     group.become(new Leadership(Role.LEADER, 1, "a", false));
     var write = proposer.propose(PUT, Deadline.after(Duration.ofMinutes(1)));
     Awaitility.await()
-        .until(
-            () -> {
-              nanoTime.addAndGet(Proposer.LEADER_READY_TIMEOUT.toNanos());
-              return write.isDone();
-            });
+        .until(() -> {
+          nanoTime.addAndGet(Proposer.LEADER_READY_TIMEOUT.toNanos());
+          return write.isDone();
+        });
     return write;
   }
 

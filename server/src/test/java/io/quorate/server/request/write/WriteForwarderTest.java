@@ -302,9 +302,8 @@ class WriteForwarderTest {
     transport.onRequest = asked -> awaitLatch(go);
     List<WriteRequest> writes =
         IntStream.range(0, WriteForwarder.MAX_WRITES)
-            .mapToObj(
-                i ->
-                    WriteRequest.newBuilder().setSequence(i).setTimeoutMs(1 + i * 31 % 200).build())
+            .mapToObj(i ->
+                WriteRequest.newBuilder().setSequence(i).setTimeoutMs(1 + i * 31 % 200).build())
             .toList();
     CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS).execute(go::countDown);
     var replies = forwardAll(writes, Duration.ofSeconds(20));

@@ -14,12 +14,11 @@ enum DataShape {
     Source source(Space space) {
       var topics = space.directions(50);
       var variation = space.subspace(16);
-      return Source.of(
-          () -> {
-            int topic = space.random.nextInt(topics.size());
-            var noise = sum(variation.get(), 0.3, space.direction());
-            return new Point(unit(sum(topics.get(topic), 0.7, noise)), topic);
-          });
+      return Source.of(() -> {
+        int topic = space.random.nextInt(topics.size());
+        var noise = sum(variation.get(), 0.3, space.direction());
+        return new Point(unit(sum(topics.get(topic), 0.7, noise)), topic);
+      });
     }
   },
 
@@ -29,11 +28,10 @@ enum DataShape {
     Source source(Space space) {
       var offset = space.direction();
       var variation = space.subspace(16);
-      return Source.of(
-          () -> {
-            int group = space.random.nextInt(2);
-            return new Point(sum(variation.get(), 300 * group, offset), group);
-          });
+      return Source.of(() -> {
+        int group = space.random.nextInt(2);
+        return new Point(sum(variation.get(), 300 * group, offset), group);
+      });
     }
   },
 
@@ -58,11 +56,10 @@ enum DataShape {
     Source source(Space space) {
       var variation = space.subspace(32);
       var centers = Stream.generate(variation).limit(8).toList();
-      return Source.of(
-          () -> {
-            int cluster = space.random.nextInt(centers.size());
-            return new Point(sum(centers.get(cluster), 0.3, variation.get()), cluster);
-          });
+      return Source.of(() -> {
+        int cluster = space.random.nextInt(centers.size());
+        return new Point(sum(centers.get(cluster), 0.3, variation.get()), cluster);
+      });
     }
   },
 
@@ -97,12 +94,11 @@ enum DataShape {
     @Override
     Source source(Space space) {
       var variation = space.subspace(16);
-      return Source.of(
-          () -> {
-            var vector = variation.get();
-            vector[0] = 100 * space.random.nextGaussian();
-            return new Point(vector);
-          });
+      return Source.of(() -> {
+        var vector = variation.get();
+        vector[0] = 100 * space.random.nextGaussian();
+        return new Point(vector);
+      });
     }
   },
 
@@ -114,13 +110,12 @@ enum DataShape {
           Stream.generate(() -> space.random.ints(24, 0, space.dimension).toArray())
               .limit(20)
               .toList();
-      return Source.of(
-          () -> {
-            int topic = space.random.nextInt(vocabularies.size());
-            var vector = new double[space.dimension];
-            space.random.ints(8, 0, 24).forEach(word -> vector[vocabularies.get(topic)[word]]++);
-            return new Point(vector, topic);
-          });
+      return Source.of(() -> {
+        int topic = space.random.nextInt(vocabularies.size());
+        var vector = new double[space.dimension];
+        space.random.ints(8, 0, 24).forEach(word -> vector[vocabularies.get(topic)[word]]++);
+        return new Point(vector, topic);
+      });
     }
   },
 

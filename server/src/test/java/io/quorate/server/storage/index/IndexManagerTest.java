@@ -102,11 +102,10 @@ class IndexManagerTest {
       }
       await()
           .atMost(Duration.ofSeconds(30))
-          .until(
-              () -> {
-                putKey();
-                return IndexPosition.of(files("idle")).changes() > operations() - retained;
-              });
+          .until(() -> {
+            putKey();
+            return IndexPosition.of(files("idle")).changes() > operations() - retained;
+          });
       assertEquals(1, opened.size());
     }
   }
@@ -144,11 +143,10 @@ class IndexManagerTest {
       await()
           .atMost(Duration.ofMinutes(1))
           .pollInterval(Duration.ofMillis(100))
-          .until(
-              () -> {
-                names.forEach(name -> write(name, 1));
-                return names.stream().allMatch(name -> indexed(manager, name) > 1);
-              });
+          .until(() -> {
+            names.forEach(name -> write(name, 1));
+            return names.stream().allMatch(name -> indexed(manager, name) > 1);
+          });
       // Searches also displace indexes in the middle of their turns.
       var random = TestSeed.random("searches");
       for (int i = 0; i < 100; i++) {
@@ -174,13 +172,12 @@ class IndexManagerTest {
         var searchers = Executors.newVirtualThreadPerTaskExecutor()) {
       for (var name : names) {
         long collection = content(name).collection();
-        searchers.execute(
-            () -> {
-              while (searching.get()) {
-                manager.get(collection, () -> {});
-                LockSupport.parkNanos(1_000_000);
-              }
-            });
+        searchers.execute(() -> {
+          while (searching.get()) {
+            manager.get(collection, () -> {});
+            LockSupport.parkNanos(1_000_000);
+          }
+        });
       }
       try {
         await().atMost(Duration.ofMinutes(1)).until(() -> opened.size() > names.size());

@@ -119,15 +119,14 @@ class IndexedVectorsTest {
     await()
         .atMost(Duration.ofMinutes(1))
         .pollInSameThread()
-        .until(
-            () -> {
-              do {
-                if (index.nextChangeToRead() > 0 && index.nextChangeToRead() <= view.operations()) {
-                  index.onChanges(view.changes(index.nextChangeToRead(), 10_000));
-                }
-              } while (index.step(view));
-              return index.isComplete() && !hasPendingUpdates(index, view);
-            });
+        .until(() -> {
+          do {
+            if (index.nextChangeToRead() > 0 && index.nextChangeToRead() <= view.operations()) {
+              index.onChanges(view.changes(index.nextChangeToRead(), 10_000));
+            }
+          } while (index.step(view));
+          return index.isComplete() && !hasPendingUpdates(index, view);
+        });
   }
 
   private static boolean hasPendingUpdates(VectorIndex index, StateView view) {

@@ -99,12 +99,11 @@ class MultilingualSearchTest {
         () ->
             assertAll(
                 queries.stream()
-                    .map(
-                        pair ->
-                            () -> {
-                              var text = pair.getLast();
-                              assertEquals(List.of(pair.getFirst()), ids(query(text)), text);
-                            }));
+                    .map(pair ->
+                        () -> {
+                          var text = pair.getLast();
+                          assertEquals(List.of(pair.getFirst()), ids(query(text)), text);
+                        }));
     check.run();
     put("large enough for an index", "filler ".repeat(5_000));
     indexerPaused = false;

@@ -135,11 +135,10 @@ class RecallMonitorTest {
 
       await()
           .atMost(TIMEOUT)
-          .until(
-              () -> {
-                clock.advance(FAST.maxAge());
-                return monitor.estimates().isEmpty();
-              });
+          .until(() -> {
+            clock.advance(FAST.maxAge());
+            return monitor.estimates().isEmpty();
+          });
     }
   }
 
@@ -229,13 +228,12 @@ class RecallMonitorTest {
     await()
         .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(5))
-        .until(
-            () -> {
-              for (var i = 0; i < 5; i++) {
-                search(request("c"), offerTo(monitor), indexed);
-              }
-              return monitor.estimates().values().stream().anyMatch(condition);
-            });
+        .until(() -> {
+          for (var i = 0; i < 5; i++) {
+            search(request("c"), offerTo(monitor), indexed);
+          }
+          return monitor.estimates().values().stream().anyMatch(condition);
+        });
   }
 
   private SearchDocuments.Builder request(String collection) {

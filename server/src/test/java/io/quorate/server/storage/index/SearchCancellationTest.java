@@ -74,16 +74,15 @@ class SearchCancellationTest {
     for (int from = 0; from < DOCUMENTS; from += 1_000) {
       var documents =
           IntStream.range(from, from + 1_000)
-              .mapToObj(
-                  i -> {
-                    var document = Document.newBuilder().setId("d" + i);
-                    random
-                        .doubles(options.getDimension())
-                        .forEach(x -> document.addVector((float) (x + 10)));
-                    var field = document.getMetadataBuilder().addFieldsBuilder();
-                    field.setName("body").getValueBuilder().setText("word");
-                    return document.build();
-                  })
+              .mapToObj(i -> {
+                var document = Document.newBuilder().setId("d" + i);
+                random
+                    .doubles(options.getDimension())
+                    .forEach(x -> document.addVector((float) (x + 10)));
+                var field = document.getMetadataBuilder().addFieldsBuilder();
+                field.setName("body").getValueBuilder().setText("word");
+                return document.build();
+              })
               .toList();
       IndexedVectorsTest.apply(
           engine, TestOperations.putDocuments("c", documents, TestOperations.NONE));

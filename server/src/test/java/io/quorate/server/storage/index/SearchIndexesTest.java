@@ -66,13 +66,12 @@ class SearchIndexesTest {
     for (var from = 0; from < 2_000; from += 1_000) {
       var some =
           IntStream.range(from, from + 1_000)
-              .mapToObj(
-                  i ->
-                      Document.newBuilder()
-                          .setId("d" + i)
-                          .addVector(random.nextFloat())
-                          .addVector(random.nextFloat())
-                          .build())
+              .mapToObj(i ->
+                  Document.newBuilder()
+                      .setId("d" + i)
+                      .addVector(random.nextFloat())
+                      .addVector(random.nextFloat())
+                      .build())
               .toList();
       apply(TestOperations.putDocuments(NAME, some, TestOperations.NONE));
     }
@@ -214,15 +213,13 @@ class SearchIndexesTest {
     try (var indexes = open()) {
       await()
           .atMost(TIMEOUT)
-          .until(
-              () -> {
-                var found = search(indexes);
-                assertEquals(List.of("new", "d0"), ids(found).subList(0, 2));
-                assertFalse(
-                    ids(search(indexes, 1, 1)).contains(deleted),
-                    "a deleted document was returned");
-                return !found.getExact();
-              });
+          .until(() -> {
+            var found = search(indexes);
+            assertEquals(List.of("new", "d0"), ids(found).subList(0, 2));
+            assertFalse(
+                ids(search(indexes, 1, 1)).contains(deleted), "a deleted document was returned");
+            return !found.getExact();
+          });
     }
   }
 

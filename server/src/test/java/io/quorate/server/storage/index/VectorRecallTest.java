@@ -69,10 +69,9 @@ class VectorRecallTest {
 
   static Stream<Arguments> shapesAndMetrics() {
     return Stream.of(DataShape.values())
-        .flatMap(
-            shape ->
-                Stream.of(DistanceMetric.COSINE, DistanceMetric.DOT, DistanceMetric.EUCLIDEAN)
-                    .map(metric -> Arguments.of(shape, metric)));
+        .flatMap(shape ->
+            Stream.of(DistanceMetric.COSINE, DistanceMetric.DOT, DistanceMetric.EUCLIDEAN)
+                .map(metric -> Arguments.of(shape, metric)));
   }
 
   /**
