@@ -281,6 +281,7 @@ class TransportLimitsIT {
 
   private void watchOverGrpc(TestClient client) {
     var watch = client.open(WatchGrpc.getWatchMethod(), new Metadata()).send("key: 'k'");
+    watch.call.halfClose();
     open.add(() -> watch.call.cancel("done", null));
     await().until(() -> !watch.messages.isEmpty());
   }

@@ -126,6 +126,7 @@ public final class GrpcServer {
             .intercept(groupHeader)
             .intercept(new AuthorizationInterceptor(admission, errors, registry::adminRule))
             .intercept(new CallerInterceptor(security))
+            .intercept(new InboundMemoryLimit.ReleaseOnDelivery())
             .addService(health.getHealthService())
             .addService(ProtoReflectionServiceV1.newInstance())
             .executor(Runnable::run)

@@ -1,8 +1,12 @@
 package io.quorate.server.grpc;
 
 import io.grpc.Context;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.quorate.proto.internal.v1.LogShippingGrpc;
@@ -22,7 +26,7 @@ import java.util.function.Consumer;
  * exceeds the limit, or whose message is stalled when the limit is reached, fails with {@code
  * OVERLOADED}.
  *
- * <p>There is one instance per call, used on the call's event loop.
+ * <p>There is one instance per call. Thread-safe.
  */
 final class InboundMemoryLimit extends ServerStreamTracer {
   private static final Context.Key<InboundMemoryLimit> KEY = Context.key("inbound-limit");
@@ -31,6 +35,7 @@ final class InboundMemoryLimit extends ServerStreamTracer {
 
   private final ReceiveBufferLimiter.Buffer buffered;
   private volatile Consumer<RequestException> abort = reason -> {};
+  private volatile boolean singleRequest;
   private boolean closed;
 
   private InboundMemoryLimit(ReceiveBufferLimiter buffers) {
@@ -52,6 +57,28 @@ final class InboundMemoryLimit extends ServerStreamTracer {
   }
 
   /**
+   * Releases the memory of a call's only request when it reaches the service. gRPC keeps that
+   * request in its buffers until the client has also ended the stream.
+   */
+  static final class ReleaseOnDelivery implements ServerInterceptor {
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+      InboundMemoryLimit limit = KEY.get();
+      if (limit == null || !limit.singleRequest) {
+        return next.startCall(call, headers);
+      }
+      return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
+        @Override
+        public void onMessage(Q request) {
+          limit.buffered.release();
+          super.onMessage(request);
+        }
+      };
+    }
+  }
+
+  /**
    * Registers the callback that aborts a call if its partially received messages exceed the memory
    * limit.
    */
@@ -66,6 +93,11 @@ final class InboundMemoryLimit extends ServerStreamTracer {
   @Override
   public Context filterContext(Context context) {
     return context.withValue(KEY, this);
+  }
+
+  @Override
+  public void serverCallStarted(ServerCallInfo<?, ?> call) {
+    singleRequest = call.getMethodDescriptor().getType().clientSendsOneMessage();
   }
 
   @Override
@@ -99,7 +131,9 @@ final class InboundMemoryLimit extends ServerStreamTracer {
 
   @Override
   public void inboundMessageRead(int number, long wireBytes, long uncompressedBytes) {
-    buffered.release();
+    if (!singleRequest) {
+      buffered.release();
+    }
   }
 
   @Override

@@ -42,7 +42,7 @@ final class TestGrpcServer implements AutoCloseable {
   final FakeReads reads = new FakeReads();
   final FakeTopology topology = new FakeTopology();
   final GrpcErrorMapper errors = new GrpcErrorMapper("n1");
-  final ProcessResources process = ProcessResources.unshared();
+  final ProcessResources process;
   final KvService kv;
   final GrpcServer grpcServer;
   final ManagedChannel channel;
@@ -52,6 +52,11 @@ final class TestGrpcServer implements AutoCloseable {
   }
 
   TestGrpcServer(ClientLimits connections) {
+    this(connections, ProcessResources.unshared());
+  }
+
+  TestGrpcServer(ClientLimits connections, ProcessResources process) {
+    this.process = process;
     grpcServer =
         PlaintextServers.create(
             0, MESSAGE_BYTES, new Admission(Authorizer.DISABLED, process, connections), errors);
