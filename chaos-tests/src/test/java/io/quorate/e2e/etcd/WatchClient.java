@@ -11,6 +11,7 @@ import io.grpc.stub.BlockingClientCall;
 import io.quorate.etcd.proto.WatchGrpc;
 import io.quorate.etcd.proto.WatchRequest;
 import io.quorate.etcd.proto.WatchResponse;
+import io.quorate.server.rpc.BlockingCalls;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -77,6 +78,6 @@ record WatchClient(BlockingClientCall<WatchRequest, WatchResponse> call) impleme
 
   @Override
   public void close() {
-    call.cancel("the test has ended", null);
+    BlockingCalls.cancel(call);
   }
 }

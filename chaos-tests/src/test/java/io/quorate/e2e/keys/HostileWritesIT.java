@@ -23,6 +23,7 @@ import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.proto.v1.WatchRequest;
 import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.rpc.BlockingCalls;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import java.time.Duration;
 import java.util.List;
@@ -57,22 +58,23 @@ class HostileWritesIT {
   }
 
   @Test
-  void aChainOfResolvesLeavesNoChangeThatAWatchCannotRead() {
+  void aChainOfResolvesLeavesNoChangeThatAWatchCannotRead() throws Exception {
     start();
     var request = WatchRequest.newBuilder().setKey(KEY).build();
     var watches =
         cluster.nodes().stream()
-            .map(node -> WatchGrpc.newBlockingStub(node.direct().channel()).watch(request))
+            .map(node -> WatchGrpc.newBlockingV2Stub(node.direct().channel()).watch(request))
             .toList();
-    watches.forEach(watch -> watch.next());
+    for (var watch : watches) watch.read();
 
     sendResolves(50);
 
     cluster.leader().direct().put("k", "v", TIMEOUT);
     for (var watch : watches) {
-      while (watch.next().getEventsCount() == 0) {
+      while (watch.read().getEventsCount() == 0) {
         // The reply only reports progress.
       }
+      BlockingCalls.cancel(watch);
     }
     var changes = ReadRequest.newBuilder().setListChanges(ListChanges.newBuilder().setFrom(1));
     assertTrue(stub(cluster.leader()).read(changes.build()).hasChanges());

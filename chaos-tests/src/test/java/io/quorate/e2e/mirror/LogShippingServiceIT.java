@@ -42,6 +42,7 @@ import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.node.ServerNode;
 import io.quorate.server.peer.SnapshotRequester.Kind;
+import io.quorate.server.rpc.BlockingCalls;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import java.util.ArrayList;
 import java.util.List;
@@ -127,7 +128,7 @@ class LogShippingServiceIT {
 
     @Override
     public void close() {
-      call.cancel("done", null);
+      BlockingCalls.cancel(call);
     }
   }
 

@@ -8,6 +8,7 @@ import io.quorate.proto.v1.OpenSnapshotRequest;
 import io.quorate.proto.v1.ReadSnapshotRequest;
 import io.quorate.proto.v1.SnapshotChunk;
 import io.quorate.proto.v1.SnapshotsGrpc;
+import io.quorate.server.rpc.BlockingCalls;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -114,7 +115,7 @@ public sealed class SnapshotClient implements SnapshotDownloadClient
 
     @Override
     public void close() {
-      call.cancel("done", null);
+      BlockingCalls.cancel(call);
     }
   }
 }

@@ -2,9 +2,13 @@ package io.quorate.server.replication.snapshot;
 
 import static io.quorate.server.replication.snapshot.SendingNode.GROUP;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.ClientInterceptors;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.grpc.GrpcServer;
@@ -24,6 +28,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -71,6 +77,22 @@ class SnapshotServiceTest {
     }
     downloader.close(address, manifest.id());
     assertEquals(0, snapshots.retainedCount());
+  }
+
+  @Test
+  void anAbandonedDownloadConsumesItsBufferedChunksEvenIfInterrupted() throws IOException {
+    // gRPC frees a chunk when it is delivered, and delivers the trailers after the last one.
+    var trailers = new AtomicReference<@Nullable Metadata>();
+    var capture = MetadataUtils.newCaptureMetadataInterceptor(new AtomicReference<>(), trailers);
+    var client =
+        new SnapshotClient(
+            target -> ClientInterceptors.intercept(channels.to(target), capture),
+            requester(Kind.BACKUP));
+    try (var _ = client.read(address, client.open(address, GROUP).id(), "000001.sst", 0)) {
+      Thread.currentThread().interrupt();
+    }
+    assertTrue(Thread.interrupted());
+    assertNotNull(trailers.get());
   }
 
   @ParameterizedTest
