@@ -22,7 +22,8 @@ final class LineEditor implements AutoCloseable {
   private final LineReader reader;
 
   LineEditor(CommandSpec commands) throws IOException {
-    terminal = TerminalBuilder.builder().system(true).dumb(true).build();
+    // Probing for grapheme clusters would discard the input that was typed ahead.
+    terminal = TerminalBuilder.builder().system(true).dumb(true).graphemeCluster(false).build();
     reader =
         LineReaderBuilder.builder()
             .terminal(terminal)
