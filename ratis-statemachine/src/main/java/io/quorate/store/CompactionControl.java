@@ -25,7 +25,7 @@ public final class CompactionControl {
   private static final List<ColumnFamily> FAMILIES =
       Arrays.stream(ColumnFamily.values()).filter(ColumnFamily::digested).toList();
 
-  /** RocksDB's limit for the input of a compaction, which does not apply to level 0. */
+  /** RocksDB's limit for a compaction's input with 64 MiB files. Level 0 is exempt. */
   private static final long MAX_COMPACTION_BYTES = 1600L << 20;
 
   /** The least deleted data for which a family is compacted before the disk is full. */

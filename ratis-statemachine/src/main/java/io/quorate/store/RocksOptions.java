@@ -98,6 +98,7 @@ final class RocksOptions implements AutoCloseable {
           };
       ColumnFamilyOptions family =
           family(busy ? options.writeBufferBytes() : options.writeBufferBytes() / 4)
+              .setTargetFileSizeBase(options.fileBytes())
               .setTableFormatConfig(columnFamily == ColumnFamily.KV ? partitioned : table);
       if (columnFamily == ColumnFamily.CHANGE) {
         // Do not compress the change log. Its files are deleted without being rewritten, and it

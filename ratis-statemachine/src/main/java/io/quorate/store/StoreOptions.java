@@ -12,6 +12,7 @@ package io.quorate.store;
  *     disables the cache
  * @param headerTableBytes the maximum size of the {@link io.quorate.kv.HeaderTable} for writes; 0
  *     disables the table
+ * @param fileBytes the size at which a compaction ends an SST file
  * @param maxOpenFiles the maximum number of open files
  * @param backgroundJobs the number of flush and compaction threads
  */
@@ -21,15 +22,25 @@ public record StoreOptions(
     long blockCacheBytes,
     long recordCacheBytes,
     long headerTableBytes,
+    long fileBytes,
     int maxOpenFiles,
     int backgroundJobs) {
   private static final long MIB = 1 << 20;
 
   public static final StoreOptions DEFAULT =
-      new StoreOptions(16 * MIB, 64 * MIB, 32 * MIB, 16 * MIB, 64 * MIB, 512, 2);
+      new StoreOptions(16 * MIB, 64 * MIB, 32 * MIB, 16 * MIB, 64 * MIB, 64 * MIB, 512, 2);
 
   /** Options for tests, which use little memory and produce many small files. */
-  public static final StoreOptions SMALL = new StoreOptions(MIB / 4, 2 * MIB, MIB, MIB, MIB, 64, 1);
+  public static final StoreOptions SMALL =
+      new StoreOptions(MIB / 4, 2 * MIB, MIB, MIB, MIB, 64 * MIB, 64, 1);
+
+  /**
+   * Returns the file size for a disk reserve. On a full disk, a file can be freed of its deleted
+   * records only if it fits in half of the reserve.
+   */
+  public static long fileBytesFor(long reserveBytes) {
+    return Math.clamp(reserveBytes / 4, 16 * MIB, DEFAULT.fileBytes);
+  }
 
   public StoreOptions {
     // The block cache needs a minimum size, because a cache with no room crashes the process.

@@ -171,7 +171,8 @@ class HeaderCoverageTest {
 
     Node(Path state, long headerTableBytes) {
       this.state = state;
-      this.options = new StoreOptions(1 << 20, 4 << 20, 1 << 20, 0, headerTableBytes, 64, 1);
+      this.options =
+          new StoreOptions(1 << 20, 4 << 20, 1 << 20, 0, headerTableBytes, 64 << 20, 64, 1);
       open();
     }
 

@@ -173,6 +173,21 @@ class CompactionControlTest {
     }
   }
 
+  @Test
+  void reclaimsTheFilesThatRocksDbWroteWhileThereWasRoom(@TempDir Path directory) {
+    store.close();
+    var options = new StoreOptions(1 << 20, 4 << 20, 1 << 20, 0, 0, SPARE_BYTES / 2, 64, 1);
+    store = new StateDirectory(directory).open(options);
+    List<Bytes> keys = keys(400);
+    put(keys, 20_000);
+    assertTrue(store.compactions().compactAll(() -> AMPLE_BYTES));
+    suspend();
+    delete(keys.subList(0, 200));
+    reclaimWithinSpareBytes();
+    assertTrue(store.diskBytes(KV) < 4_400_000, store.diskBytes(KV) + " bytes");
+    assertMatchesModel();
+  }
+
   private void suspend() {
     put(keys(1), 1);
     assertTrue(store.compactions().limit(0, false));

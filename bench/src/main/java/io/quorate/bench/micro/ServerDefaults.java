@@ -25,6 +25,7 @@ public final class ServerDefaults {
         CONFIG.get(StorageSettings.BLOCK_CACHE),
         CONFIG.get(StorageSettings.RECORD_CACHE),
         CONFIG.get(StorageSettings.HEADER_TABLE),
+        StoreOptions.DEFAULT.fileBytes(),
         StoreOptions.DEFAULT.maxOpenFiles(),
         StoreOptions.DEFAULT.backgroundJobs());
   }

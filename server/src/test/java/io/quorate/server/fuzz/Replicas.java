@@ -35,7 +35,7 @@ import java.util.SplittableRandom;
  */
 final class Replicas implements AutoCloseable {
   private static final StoreOptions WITHOUT_CACHES =
-      new StoreOptions(4 << 20, 16 << 20, 1 << 20, 0, 0, 64, 1);
+      new StoreOptions(4 << 20, 16 << 20, 1 << 20, 0, 0, 64 << 20, 64, 1);
 
   private record Logged(long term, long index, Bytes entry, List<AppliedCommand> results) {}
 

@@ -40,7 +40,7 @@ final class ArchiveReplay implements Closeable {
 
   /** A replay serves no reads, so it needs no record cache. */
   private static final StoreOptions OPTIONS =
-      new StoreOptions(32 * MIB, 64 * MIB, 32 * MIB, 0, 32 * MIB, 512, 2);
+      new StoreOptions(32 * MIB, 64 * MIB, 32 * MIB, 0, 32 * MIB, 64 * MIB, 512, 2);
 
   /** Most segments are small, so the latency of a bucket is hidden by many parallel requests. */
   private static final int DOWNLOADS = 16;

@@ -225,6 +225,7 @@ public final class StateMachineRecovery implements SnapshotTransfer, AutoCloseab
         config.get(StorageSettings.BLOCK_CACHE),
         recordCache(config.get(StorageSettings.RECORD_CACHE)),
         config.get(StorageSettings.HEADER_TABLE),
+        StoreOptions.fileBytesFor(config.get(StorageSettings.MIN_FREE_BYTES)),
         defaults.maxOpenFiles(),
         defaults.backgroundJobs());
   }
