@@ -64,7 +64,7 @@ class KeyMethods:
         """Stores a value under a key, replacing any existing value and time to live.
 
         Args:
-            key: 1 to 4,096 bytes. A string is encoded as UTF-8.
+            key: 1 to 16,384 bytes. A string is encoded as UTF-8.
             value: At most 1.5 MiB.
             ttl: The seconds after which the key is deleted.
             lease_id: The ID of a lease with which the key is deleted.
@@ -192,7 +192,7 @@ class KeyMethods:
         """Atomically applies `then` if all comparisons hold, and `otherwise` if any does not.
 
         A failed comparison is not an error: check `succeeded` in the result. A transaction has at
-        most 512 comparisons and operations, and at most 2 MiB.
+        most 16,384 comparisons and operations, and at most 3.5 MiB.
         """
         body = Op.transaction(compares, then, otherwise)._json["transaction"]
         return await self._calls.write(_transaction_result, "POST", "/v1/transactions", body=body)

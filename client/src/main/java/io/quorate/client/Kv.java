@@ -8,7 +8,7 @@ import java.util.Optional;
 /**
  * Reads and writes keys and values. Obtain an instance from {@link QuorateClient#kv()}.
  *
- * <p>A key has 1 to 4,096 bytes, and a value at most 1.5 MiB, unless the nodes are configured with
+ * <p>A key has 1 to 16,384 bytes, and a value at most 1.5 MiB, unless the nodes are configured with
  * a lower limit. A put that exceeds a limit throws {@link TooLargeException}. Strings are encoded
  * as UTF-8. Keys are ordered as unsigned bytes.
  *
@@ -362,8 +362,8 @@ public interface Kv {
    * TransactionResult#succeeded} is false. Retries are deduplicated, so the transaction is applied
    * at most once.
    *
-   * @param transaction the transaction, with at most 512 comparisons and operations, and at most 2
-   *     MiB of keys and values
+   * @param transaction the transaction, with at most 16,384 comparisons and operations, and at most
+   *     3.5 MiB of keys and values
    * @return the branch that ran and the results of its operations
    * @throws TooLargeException if the transaction exceeds a limit
    */
@@ -373,7 +373,7 @@ public interface Kv {
    * Stores any number of values, in as many transactions as the server's size limits require. The
    * call is not atomic, and the timeout applies to each transaction.
    *
-   * @param entries the values by key; a key has 1 to 4,096 bytes, and a value at most 1.5 MiB
+   * @param entries the values by key; a key has 1 to 16,384 bytes, and a value at most 1.5 MiB
    * @return the acknowledgment of the last transaction, or an empty optional if the map is empty
    * @throws OutcomeUnknownException if a transaction fails after others succeeded; the call is safe
    *     to retry

@@ -34,7 +34,7 @@ public final class Op extends WrappedValue {
   /**
    * Returns an operation that stores a value without a lease.
    *
-   * @param key the key, 1 to 4,096 bytes
+   * @param key the key, 1 to 16,384 bytes
    * @param value the value, at most 1.5 MiB
    */
   public static Op put(Bytes key, Bytes value) {
@@ -54,7 +54,7 @@ public final class Op extends WrappedValue {
   /**
    * Returns an operation that stores a string without a lease.
    *
-   * @param key the key, 1 to 4,096 bytes in UTF-8
+   * @param key the key, 1 to 16,384 bytes in UTF-8
    * @param value the value, at most 1.5 MiB in UTF-8
    */
   public static Op put(String key, String value) {
@@ -64,7 +64,7 @@ public final class Op extends WrappedValue {
   /**
    * Returns an operation that stores a string and attaches the key to a lease.
    *
-   * @param key the key, 1 to 4,096 bytes in UTF-8
+   * @param key the key, 1 to 16,384 bytes in UTF-8
    * @param value the value, at most 1.5 MiB in UTF-8
    * @param leaseId the ID of the lease to attach the key to, or 0 for none
    */
@@ -75,7 +75,7 @@ public final class Op extends WrappedValue {
   /**
    * Returns an operation that stores a string with a time to live.
    *
-   * @param key the key, 1 to 4,096 bytes in UTF-8
+   * @param key the key, 1 to 16,384 bytes in UTF-8
    * @param value the value, at most 1.5 MiB in UTF-8
    * @param ttl the time after which the key is deleted, 1 millisecond to 10 years
    * @throws IllegalArgumentException if the time to live is out of range
@@ -87,7 +87,7 @@ public final class Op extends WrappedValue {
   /**
    * Returns an operation that deletes a key.
    *
-   * @param key the key, 1 to 4,096 bytes
+   * @param key the key, 1 to 16,384 bytes
    */
   public static Op delete(Bytes key) {
     return delete(key, DeleteOptions.defaults());
@@ -113,7 +113,7 @@ public final class Op extends WrappedValue {
   /**
    * Returns an operation that deletes a string key.
    *
-   * @param key the key, 1 to 4,096 bytes in UTF-8
+   * @param key the key, 1 to 16,384 bytes in UTF-8
    */
   public static Op delete(String key) {
     return delete(Bytes.utf8(key));
@@ -214,7 +214,7 @@ public final class Op extends WrappedValue {
   /**
    * Returns an operation that reads a key.
    *
-   * @param key the key, 1 to 4,096 bytes
+   * @param key the key, 1 to 16,384 bytes
    */
   public static Op get(Bytes key) {
     return new Op(Operation.newBuilder().setGet(Get.newBuilder().setKey(bytes(key))));
@@ -223,7 +223,7 @@ public final class Op extends WrappedValue {
   /**
    * Returns an operation that reads a string key.
    *
-   * @param key the key, 1 to 4,096 bytes in UTF-8
+   * @param key the key, 1 to 16,384 bytes in UTF-8
    */
   public static Op get(String key) {
     return get(Bytes.utf8(key));

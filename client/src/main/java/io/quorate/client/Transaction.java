@@ -15,8 +15,8 @@ import java.util.stream.Stream;
  *     .otherwise(Op.get("stock"))
  * }</pre>
  *
- * <p>A transaction may have at most 512 comparisons and operations in all branches, including
- * nested ones, with at most 2 MiB of keys and values.
+ * <p>A transaction may have at most 16,384 comparisons and operations in all branches, including
+ * nested ones, with at most 3.5 MiB of keys and values.
  */
 public final class Transaction extends WrappedValue {
 

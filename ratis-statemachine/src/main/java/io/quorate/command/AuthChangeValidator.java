@@ -115,8 +115,8 @@ final class AuthChangeValidator {
     switch (grant.getResourceCase()) {
       case KEY_PREFIX -> {
         require(
-            grant.getKeyPrefix().size() <= Limits.KEY_BYTES,
-            "a key prefix may have at most " + Limits.KEY_BYTES + " bytes");
+            grant.getKeyPrefix().size() <= Limits.GRANT_PREFIX_BYTES,
+            "a key prefix may have at most " + Limits.GRANT_PREFIX_BYTES + " bytes");
         result.setKeyPrefix(grant.getKeyPrefix());
       }
       case COLLECTION -> {

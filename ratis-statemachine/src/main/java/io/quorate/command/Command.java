@@ -29,7 +29,7 @@ public sealed interface Command {
 
     @Override
     public int minEntryVersion() {
-      return minEntryVersion(operation);
+      return OperationValidator.needsVersion3(operation) ? 3 : minEntryVersion(operation);
     }
 
     private static int minEntryVersion(Operation operation) {

@@ -31,12 +31,15 @@ public record Entry(
    *
    * <p>Version 2 counts the whole size of results and sessions and the check of a replay as work,
    * limits the results that replays add to a session, and never nests the results of resolves.
+   *
+   * <p>Version 3 has the large operations of {@link io.quorate.store.WorkBudget.Limit}, and allows
+   * longer keys, longer leases and larger transactions.
    */
   public static final int VERSION = latestVersion();
 
   /** A method keeps the compiler from inlining the version, so that upgrade tests can raise it. */
   private static int latestVersion() {
-    return 2;
+    return 3;
   }
 
   public Entry {

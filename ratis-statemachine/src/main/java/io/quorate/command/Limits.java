@@ -8,7 +8,7 @@ import io.quorate.proto.OperationInfo;
  * clients, but cannot raise it.
  */
 public final class Limits {
-  public static final int KEY_BYTES = 4 * 1024;
+  public static final int KEY_BYTES = 16 * 1024;
   public static final int VALUE_BYTES = 1536 * 1024;
   public static final int DOCUMENT_BYTES = 1024 * 1024;
 
@@ -29,7 +29,7 @@ public final class Limits {
    * The maximum number of operations in a transaction, counting the compares and both branches at
    * every level.
    */
-  public static final int TRANSACTION_OPERATIONS = 512;
+  public static final int TRANSACTION_OPERATIONS = 16_384;
 
   /**
    * The maximum number of levels of nested transactions, including the outermost. With the deepest
@@ -44,6 +44,9 @@ public final class Limits {
   public static final int REPLAYED_REQUESTS = 256;
 
   /** The maximum total size of the keys and values in a transaction. */
+  public static final int TRANSACTION_REQUEST_BYTES = 3584 * 1024;
+
+  /** The maximum size of a batch of documents, and normally of the records that a write returns. */
   public static final int TRANSACTION_BYTES = 2 * 1024 * 1024;
 
   /**
@@ -106,6 +109,9 @@ public final class Limits {
   public static final long LEASE_TTL_MIN_MS = 1_000;
   public static final long LEASE_TTL_MAX_MS = 31L * 24 * 3600 * 1000;
 
+  /** etcd's limit, which applies to the log. The clients, HTTP and the CLI keep the lower one. */
+  public static final long LOGGED_LEASE_TTL_MAX_MS = 9_000_000_000_000L;
+
   /** The maximum time to live of a key, which is 10 years. */
   public static final long KEY_TTL_MAX_MS = 3653L * 24 * 3600 * 1000;
 
@@ -119,6 +125,7 @@ public final class Limits {
   public static final int TOKENS = 10_000;
   public static final int USER_ROLES = 100;
   public static final int ROLE_GRANTS = 1000;
+  public static final int GRANT_PREFIX_BYTES = 4096;
 
   /** The maximum encoded size of one change to the access control policy. */
   public static final int AUTH_CHANGE_BYTES = 1024 * 1024;

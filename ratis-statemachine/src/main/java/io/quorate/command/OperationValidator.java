@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Rejects operations that can never succeed, and normalizes the others.
@@ -41,6 +42,9 @@ import java.util.List;
  * {@code WriteValidator} instead.
  */
 public final class OperationValidator {
+  private static final int VERSION_2_KEY_BYTES = 4096;
+  private static final int VERSION_2_TRANSACTION_OPERATIONS = 512;
+
   /** Whether the operation is served from a snapshot instead of being logged. */
   private final boolean readOnly;
 
@@ -67,6 +71,30 @@ public final class OperationValidator {
    */
   static Operation validate(Operation operation) {
     return new OperationValidator(false).normalize(operation);
+  }
+
+  /** Returns whether a valid operation may exceed the lower limits of entry version 2. */
+  static boolean needsVersion3(Operation operation) {
+    int size = operation.getSerializedSize();
+    if (!operation.hasTransaction() && size <= VERSION_2_KEY_BYTES) {
+      return operation.getLeaseGrant().getTtlMs() > Limits.LEASE_TTL_MAX_MS;
+    }
+    var keys = new ArrayList<ByteString>();
+    OperationInfo.steps(operation).forEach(step -> keys.addAll(OperationInfo.of(step).keys()));
+    for (Compare compare : OperationInfo.compares(operation)) {
+      keys.addAll(
+          List.of(compare.getKey(), compare.getEnd(), compare.getDocument().getCompare().getKey()));
+    }
+    return keys.stream().anyMatch(key -> key.size() > VERSION_2_KEY_BYTES)
+        || count(operation.getTransaction()) > VERSION_2_TRANSACTION_OPERATIONS
+        || (operation.hasTransaction() && size > Limits.TRANSACTION_BYTES);
+  }
+
+  private static int count(Transaction transaction) {
+    return transaction.getComparesCount()
+        + Stream.concat(transaction.getThenList().stream(), transaction.getOtherwiseList().stream())
+            .mapToInt(step -> 1 + (step.hasTransaction() ? count(step.getTransaction()) : 0))
+            .sum();
   }
 
   /** Validates an operation that will be served from a snapshot, and therefore must not write. */
@@ -277,10 +305,10 @@ public final class OperationValidator {
     normalized.addAllOtherwise(normalizeBranch(transaction.getOtherwiseList()));
     documents = Math.max(documents, documentsAfterThen);
     depth--;
-    if (bytes > Limits.TRANSACTION_BYTES) {
+    if (bytes > Limits.TRANSACTION_REQUEST_BYTES) {
       throw new TooLargeException(
           "transaction has %s bytes, but at most %s are allowed"
-              .formatted(bytes, Limits.TRANSACTION_BYTES));
+              .formatted(bytes, Limits.TRANSACTION_REQUEST_BYTES));
     }
     if (transaction.hasReplay()) {
       check(transaction.getReplay());
@@ -387,7 +415,8 @@ public final class OperationValidator {
 
   private static void check(LeaseGrant grant) {
     checkNotNegative("lease_id", grant.getLeaseId());
-    Limits.check("ttl_ms", grant.getTtlMs(), Limits.LEASE_TTL_MIN_MS, Limits.LEASE_TTL_MAX_MS);
+    Limits.check(
+        "ttl_ms", grant.getTtlMs(), Limits.LEASE_TTL_MIN_MS, Limits.LOGGED_LEASE_TTL_MAX_MS);
   }
 
   private static void check(OpenSession open) {

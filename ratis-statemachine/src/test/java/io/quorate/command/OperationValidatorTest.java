@@ -40,7 +40,7 @@ class OperationValidatorTest {
     invalid("", "empty");
     for (String kind : List.of("put", "delete", "get")) {
       invalid(kind + " {}", "at least 1 byte");
-      tooLarge(kind + " { key: '" + LONG_KEY + "' }", "key has 4097 bytes");
+      tooLarge(kind + " { key: '" + LONG_KEY + "' }", "key has 16385 bytes");
     }
     tooLarge("put { key: 'k' value: 'v" + LARGEST_VALUE + "' }", "value has");
     for (String ttl : List.of("0", HUGE, Long.toString(Limits.KEY_TTL_MAX_MS + 1))) {
@@ -92,13 +92,13 @@ class OperationValidatorTest {
     }
     tooLarge(
         "transaction { compares { key: 'k' exists: true } "
-            + "then { get { key: 'k' } } ".repeat(512)
+            + "then { get { key: 'k' } } ".repeat(16_384)
             + "}",
-        "513 compares and operations");
+        "16385 compares and operations");
     tooLarge(
-        "transaction { compares { key: 'k' value: '?' } otherwise { put { key: 'k' value: '?' } } }"
+        "transaction { compares { key: 'k' value: '?' } then { put { key: 'k' value: '?' } } otherwise { put { key: 'k' value: '?' } } }"
             .replace("?", LARGEST_VALUE),
-        "3145730 bytes");
+        "4718595 bytes");
     String delete = "{ delete_documents { collection: 'c' " + ids(600) + " } }";
     tooLarge("transaction { then " + delete + " then " + delete + " }", "found 1200");
     var _ =
@@ -124,7 +124,7 @@ class OperationValidatorTest {
   @Test
   void theLimitsOfATransactionCoverAllLevels() {
     tooLarge(nested(Limits.TRANSACTION_DEPTH, "transaction {}"), "levels deep");
-    tooLarge(nested(1, "transaction { " + "then { get_range {} } ".repeat(512) + "}"), "513");
+    tooLarge(nested(1, "transaction { " + "then { get_range {} } ".repeat(16_384) + "}"), "16385");
     invalid(nested(1, "transaction { replay {} }"), "cannot replay");
     String delete =
         "then { " + nested(1, "delete_documents { collection: 'c' " + ids(600) + " }") + " } ";
@@ -187,7 +187,7 @@ class OperationValidatorTest {
   void rejectsInvalidOperationsOnLeasesAndSessions() {
     invalid("lease_grant { ttl_ms: 999 }", "ttl_ms must be from 1000 to");
     invalid(
-        "lease_grant { ttl_ms: " + (Limits.LEASE_TTL_MAX_MS + 1) + " }",
+        "lease_grant { ttl_ms: " + (Limits.LOGGED_LEASE_TTL_MAX_MS + 1) + " }",
         "ttl_ms must be from 1000 to");
     invalid("lease_grant { ttl_ms: 1000 lease_id: " + HUGE + " }", "lease_id must be from 0");
     invalid("open_session { session_id: " + HUGE + " }", "session_id must be from 0");

@@ -17,7 +17,6 @@ import io.quorate.etcd.proto.RangeRequest;
 import io.quorate.etcd.proto.RequestOp;
 import io.quorate.etcd.proto.TxnRequest;
 import io.quorate.etcd.proto.WatchCreateRequest;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -59,25 +58,20 @@ final class KnownDifferences {
                 RangeRequest.newBuilder().setKey(key).setRevision(Math.max(1, revision - 1)));
     var longKey =
         RequestOp.newBuilder()
-            .setRequestPut(PutRequest.newBuilder().setKey(RandomRequests.bytes("k".repeat(4_097))));
+            .setRequestPut(
+                PutRequest.newBuilder().setKey(RandomRequests.bytes("k".repeat(16_385))));
     return List.of(
         // Replicas retain different amounts of history, so a write must not depend on it.
         Map.entry(
             KVGrpc.getTxnMethod(),
             TxnRequest.newBuilder().addSuccess(put).addSuccess(pastRead).build()),
-        // Quorate's limits on keys, lease IDs and TTLs apply.
+        // Quorate's limits on keys and lease IDs apply.
         Map.entry(
             KVGrpc.getTxnMethod(),
             TxnRequest.newBuilder().addSuccess(put).addSuccess(longKey).build()),
         Map.entry(
             LeaseGrpc.getLeaseGrantMethod(),
-            LeaseGrantRequest.newBuilder().setID(-1).setTTL(600).build()),
-        Map.entry(
-            LeaseGrpc.getLeaseGrantMethod(),
-            LeaseGrantRequest.newBuilder()
-                .setID(99)
-                .setTTL(Duration.ofDays(32).toSeconds())
-                .build()));
+            LeaseGrantRequest.newBuilder().setID(-1).setTTL(600).build()));
   }
 
   /** Returns a copy of either store's reply, without the values that may differ. */

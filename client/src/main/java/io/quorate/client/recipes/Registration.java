@@ -55,7 +55,7 @@ public final class Registration extends Recipe {
   /**
    * Starts registering a key in the background.
    *
-   * @param key 1 to 4,096 bytes in UTF-8; the client needs the read and write permissions on it
+   * @param key 1 to 16,384 bytes in UTF-8; the client needs the read and write permissions on it
    * @param value at most 1.5 MiB in UTF-8
    * @param ttl how long the key outlives a crash of this process, from 1 second to 31 days
    * @return the registration, which the caller must close

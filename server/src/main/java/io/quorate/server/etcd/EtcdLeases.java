@@ -67,7 +67,7 @@ final class EtcdLeases {
 
   static CompletableFuture<LeaseGrantResponse> grant(LeaseGrantRequest request, EtcdCall call) {
     long seconds = Math.max(MIN_TTL_SECONDS, request.getTTL());
-    require(seconds <= Limits.LEASE_TTL_MAX_MS / 1000, EtcdError.LEASE_TTL_TOO_LARGE);
+    require(seconds <= Limits.LOGGED_LEASE_TTL_MAX_MS / 1000, EtcdError.LEASE_TTL_TOO_LARGE);
     var grant = LeaseGrant.newBuilder().setLeaseId(request.getID()).setTtlMs(seconds * 1000);
     return call.write(Operation.newBuilder().setLeaseGrant(grant).build())
         .thenApply(result ->

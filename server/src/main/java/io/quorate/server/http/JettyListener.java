@@ -25,9 +25,10 @@ final class JettyListener implements AutoCloseable {
   private static final int ACCEPT_QUEUE_SIZE = 1000;
 
   /**
-   * The maximum size of the request line and headers. A 4 KiB key can take three times that space
-   * when it is percent-encoded, and a request can have two of them and a cursor or page token that
-   * contains a third. A redirect repeats the URL, so responses have the same limit.
+   * The maximum size of the request line and headers. It fits two keys of 4 KiB, which can take
+   * three times that space when they are percent-encoded, and a cursor or page token that contains
+   * a third. Longer keys may need a transaction. A redirect repeats the URL, so responses have the
+   * same limit.
    */
   private static final int MAX_HEADER_BYTES = 32 << 10;
 

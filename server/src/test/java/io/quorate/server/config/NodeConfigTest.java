@@ -309,6 +309,7 @@ class NodeConfigTest {
     assertTrue(TuningConstants.of(preset).appenderBytes() >= 2L * largestEntryBytes);
     assertTrue(
         largestEntryBytes >= Math.max(TuningConstants.ENTRY_BYTES, Limits.TRANSACTION_BYTES));
+    assertTrue(TuningConstants.of(preset).appenderBytes() > Limits.TRANSACTION_REQUEST_BYTES);
   }
 
   @Test
