@@ -33,10 +33,11 @@ import org.jspecify.annotations.Nullable;
  * Appends changes to the change log and trims it to its retention limits.
  *
  * <p>All changes of a log entry are stored under one key, so an entry with hundreds of operations
- * costs a single write. Changes are grouped into segments whose counts and sizes are tracked.
- * Trimming drops the oldest segments by advancing {@link #first} past them, without reading or
- * deleting any changes. The trimmed data stays on disk, unreachable, until {@link
- * RocksStore#dropFiles} finds a file that contains nothing else.
+ * costs a single write. Only a large operation is stored in parts, which are written ahead of its
+ * batch. Readers ignore them until the batch advances {@link #next}. Changes are grouped into
+ * segments whose counts and sizes are tracked. Trimming drops the oldest segments by advancing
+ * {@link #first} past them, without reading or deleting any changes. The trimmed data stays on
+ * disk, unreachable, until {@link RocksStore#dropFiles} finds a file that contains nothing else.
  *
  * <p>A segment is closed when it reaches 1/64 of a limit, if not earlier. The log may therefore
  * retain slightly less than its limits allow, but never more. The exception is the age limit,
@@ -50,6 +51,8 @@ import org.jspecify.annotations.Nullable;
 public final class ChangeLog {
   private static final int SEGMENTS_PER_LIMIT = 64;
   private static final int MAX_SEGMENT_RECORDS = 1024;
+  private static final int MAX_PART_CHANGES = 512;
+  private static final int MAX_PART_BYTES = 256 << 10;
   private static final int MAX_CHECKED_CHANGES = 16_384;
   private static final long MAX_CHECKED_BYTES = 32 << 20;
 
@@ -126,7 +129,11 @@ public final class ChangeLog {
   /** The changes made by the earlier operations of the current log entry. */
   private final List<Change> entryChanges = new ArrayList<>();
 
+  private long pendingBytes;
   private boolean dirty;
+
+  /** Whether the store may have parts of a large operation that a crash or an error interrupted. */
+  private boolean mayHaveStaleParts = true;
 
   private ChangeLog() {}
 
@@ -212,6 +219,7 @@ public final class ChangeLog {
   /** Adds the replaced or deleted record to the change that was just recorded. */
   public void previous(KeyValue record, Batch batch) {
     batch.budget().extendWrite(record.key().size() + record.value().size());
+    pendingBytes += record.key().size() + record.value().size();
     pending.getLast().setPrevious(record.toProto());
   }
 
@@ -306,8 +314,65 @@ public final class ChangeLog {
 
   private void add(Change.Builder change, int payloadBytes, Batch batch) {
     batch.budget().write(payloadBytes);
+    if (!batch.budget().isLarge()) {
+      batch.onRollBack(pending::removeLast);
+    } else if (pending.isEmpty()) {
+      batch.onRollBack(restorer(batch));
+    } else if (pending.size() >= MAX_PART_CHANGES || pendingBytes >= MAX_PART_BYTES) {
+      stagePart(batch);
+    }
     pending.add(change);
-    batch.onRollBack(pending::removeLast);
+    pendingBytes += payloadBytes;
+  }
+
+  /** Stores the pending changes of a large operation, which is the first one in its entry. */
+  private void stagePart(Batch batch) {
+    storeEntryChanges(batch);
+    pending.forEach(change -> append(stamp(change, batch, 0, batch.revision()).build(), batch));
+    batch.stage(ColumnFamily.CHANGE, Keyspace.change(next - 1), takeEntryChanges());
+    pending.clear();
+    pendingBytes = 0;
+  }
+
+  /** Returns an action that undoes all changes of the large operation that is about to start. */
+  private Runnable restorer(Batch batch) {
+    long nextBefore = next;
+    long bytesBefore = bytes;
+    long lastMsBefore = openLastMs;
+    return () -> {
+      if (next > nextBefore) {
+        batch.discardStaged(ColumnFamily.CHANGE, Keyspace.change(nextBefore));
+      }
+      next = nextBefore;
+      openBytes -= bytes - bytesBefore;
+      bytes = bytesBefore;
+      openLastMs = lastMsBefore;
+      pending.clear();
+    };
+  }
+
+  private static Change.Builder stamp(
+      Change.Builder change, Batch batch, int operation, long revision) {
+    return change
+        .setIndex(batch.index())
+        .setTerm(batch.term())
+        .setTimeMs(batch.timeMs())
+        .setWallMs(batch.wallMs())
+        .setOperation(operation)
+        .setRevision(revision);
+  }
+
+  private void storeEntryChanges(Batch batch) {
+    if (!entryChanges.isEmpty()) {
+      lastAppended = ChangePosition.of(entryChanges.getLast());
+      batch.append(ColumnFamily.CHANGE, Keyspace.change(next - 1), takeEntryChanges());
+    }
+  }
+
+  private Bytes takeEntryChanges() {
+    byte[] record = Changes.newBuilder().addAllChanges(entryChanges).build().toByteArray();
+    entryChanges.clear();
+    return Bytes.wrap(record);
   }
 
   /**
@@ -330,16 +395,7 @@ public final class ChangeLog {
     }
     for (int i = 0; i < pending.size(); i++) {
       boolean last = i == pending.size() - 1;
-      Change.Builder change =
-          pending
-              .get(i)
-              .setIndex(batch.index())
-              .setTerm(batch.term())
-              .setTimeMs(batch.timeMs())
-              .setWallMs(batch.wallMs())
-              .setOperation(operation)
-              .setRevision(revision)
-              .setLast(last);
+      Change.Builder change = stamp(pending.get(i), batch, operation, revision).setLast(last);
       if (request != null) {
         change.setRequest(request);
       }
@@ -349,6 +405,7 @@ public final class ChangeLog {
       append(change.build(), batch);
     }
     pending.clear();
+    pendingBytes = 0;
   }
 
   /**
@@ -387,6 +444,10 @@ public final class ChangeLog {
    * segment would keep its changes for too long.
    */
   public void beginEntry(Batch batch, ChangeLogRetention limits) {
+    if (mayHaveStaleParts) {
+      batch.discardStaged(ColumnFamily.CHANGE, Keyspace.change(next));
+      mayHaveStaleParts = false;
+    }
     if (next > openFirst && batch.timeMs() - openFirstMs >= limits.ageMs() / SEGMENTS_PER_LIMIT) {
       closeSegment(batch);
     }
@@ -407,13 +468,7 @@ public final class ChangeLog {
    * full, and removes the segments that exceed the retention limits.
    */
   public void endEntry(Batch batch, ChangeLogRetention limits) {
-    if (!entryChanges.isEmpty()) {
-      Changes record = Changes.newBuilder().addAllChanges(entryChanges).build();
-      batch.append(
-          ColumnFamily.CHANGE, Keyspace.change(next - 1), Bytes.wrap(record.toByteArray()));
-      lastAppended = ChangePosition.of(entryChanges.getLast());
-      entryChanges.clear();
-    }
+    storeEntryChanges(batch);
     long maxRecords =
         Math.min(MAX_SEGMENT_RECORDS, Math.max(1, limits.operations() / SEGMENTS_PER_LIMIT));
     if (next - openFirst >= maxRecords

@@ -104,15 +104,16 @@ public final class ChangeLogReader {
     long[] remainingBytes = {byteBudget};
     // Start no earlier than the oldest retained change, because trimmed changes may still be on
     // disk and need not be scanned.
-    long start = Math.max(counter, ChangeLog.load(state).first());
-    if (limit > 0) {
+    ChangeLog log = ChangeLog.load(state);
+    long start = Math.max(counter, log.first());
+    if (limit > 0 && start < log.next()) {
       // The changes of one Raft entry are stored together, keyed by the sequence number of the
       // last change. The first key at or after `start` therefore holds the change numbered
       // `start`.
       state.scan(
           ColumnFamily.CHANGE,
           Keyspace.change(start),
-          Bytes.EMPTY,
+          Keyspace.change(log.next()),
           (key, value) -> {
             state.reserveTransient(value.size());
             List<Change> changes = parse(key, value.bytes(), decoder);

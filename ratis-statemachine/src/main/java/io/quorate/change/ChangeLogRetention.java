@@ -11,7 +11,7 @@ package io.quorate.change;
  */
 public record ChangeLogRetention(
     long operations, long bytes, long ageMs, boolean disksFull, boolean keepsLastRevision) {
-  /** The size limit on full disks, which exceeds the changes of the largest log entry. */
+  /** The size limit on full disks, which only the changes of a large operation can exceed. */
   public static final long FULL_DISK_BYTES = 32 << 20;
 
   /** The age limit on full disks, which lets a watch notice a failed node and resume on another. */

@@ -62,6 +62,11 @@ public final class Bytes implements Comparable<Bytes> {
     return wrap(joined);
   }
 
+  /** Returns the smallest key that is greater than this one. */
+  public Bytes successor() {
+    return wrap(Arrays.copyOf(array, array.length + 1));
+  }
+
   /** Returns up to {@code length} leading bytes. */
   public Bytes head(int length) {
     return array.length <= length ? this : wrap(Arrays.copyOf(array, length));

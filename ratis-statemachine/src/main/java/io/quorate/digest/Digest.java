@@ -49,8 +49,7 @@ public final class Digest {
    */
   public void update(Batch batch) {
     var dirty = new BitSet(ROWS);
-    batch.forEachDigestChange(
-        (key, before, after) -> replace(RecordHasher.bucket(key), before, after, dirty));
+    batch.forEachDigestChange((bucket, before, after) -> replace(bucket, before, after, dirty));
     for (int row = dirty.nextSetBit(0); row >= 0; row = dirty.nextSetBit(row + 1)) {
       byte[] stored = Arrays.copyOfRange(sums, row * ROW_BYTES, (row + 1) * ROW_BYTES);
       batch.put(ColumnFamily.DIGEST, Keyspace.digestRow(row), Bytes.wrap(stored));

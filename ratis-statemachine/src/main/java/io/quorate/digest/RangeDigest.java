@@ -87,7 +87,7 @@ public record RangeDigest(
         listed.add(new RecordHash(key, hash, storedHash.equals(computedHash)));
       }
       if (bytes >= maxBytes) {
-        scannedEnd = key.concat(Bytes.wrap(new byte[1]));
+        scannedEnd = key.successor();
         return false;
       }
       return true;

@@ -32,6 +32,7 @@ import io.quorate.lease.LeaseTable;
 import io.quorate.proto.OperationInfo;
 import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.Compare;
 import io.quorate.proto.v1.DeleteRange;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.ErrorCode;
@@ -51,6 +52,7 @@ import io.quorate.store.Batch;
 import io.quorate.store.Hash128;
 import io.quorate.store.RocksStore;
 import io.quorate.store.StateReader;
+import io.quorate.store.WorkBudget.Limit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -73,6 +75,12 @@ final class CommandApplier {
    * these puts, and each of them could replace a value of the maximum size.
    */
   private static final long MAX_TENTATIVE_PREVIOUS_BYTES = 16 << 20;
+
+  /**
+   * The bytes that a large operation may write before it stops to copy previous values. Deleting
+   * data must not need more space than the default disk reserve.
+   */
+  private static final long MAX_LARGE_PREVIOUS_BYTES = 128 << 20;
 
   private final StateReader state;
   private final ChangeLog changes;
@@ -159,8 +167,11 @@ final class CommandApplier {
     private boolean digestMarked;
     private long previousBytes;
 
-    /** Whether the current command is a put beyond {@link #MAX_TENTATIVE_PREVIOUS_BYTES}. */
+    /** Whether the current command is beyond a limit on the previous values that it copies. */
     private boolean omitsPrevious;
+
+    /** The last revision for which a previous value was omitted. */
+    private long omittedRevision;
 
     /** The user of the command that is being executed. */
     private Requester requester = Requester.NONE;
@@ -260,11 +271,11 @@ final class CommandApplier {
      *
      * @return false if the work limit was reached before all keys were checked
      */
-    private boolean expireKeysOf(Operation operation, int ordinal) {
+    private boolean expireKeysOf(Operation operation, int ordinal, boolean large) {
       if (!kv.mayHaveExpiredKeys()) {
         return true;
       }
-      batch.budget().beginOperation();
+      batch.budget().beginOperation(large ? Limit.LARGE_EXPIRY : Limit.NORMAL);
       // Keys in the other branches are skipped, because they could exhaust the work limit.
       List<Operation> steps =
           operation.hasTransaction()
@@ -314,8 +325,9 @@ final class CommandApplier {
      */
     private OperationResult executeWithinBudget(ProposedCommand proposed, int ordinal) {
       OperationResult result;
-      if (expireKeysOf(proposed.operation(), ordinal)) {
-        batch.budget().beginOperation();
+      boolean large = ordinal == 0 && mayBeLarge(proposed);
+      if (expireKeysOf(proposed.operation(), ordinal, large)) {
+        batch.budget().beginOperation(large ? Limit.LARGE : Limit.NORMAL);
         result = execute(proposed, ordinal);
       } else if (batch.budget().hasMadeProgress()) {
         // The next attempt finds fewer expired keys. A mere trickle of them must not cause retries,
@@ -329,6 +341,25 @@ final class CommandApplier {
       }
       changes.deleteTargets(DeleteTargets.of(proposed.operation(), result));
       return withRevision(result);
+    }
+
+    /**
+     * Returns whether a command is like those of etcd's clients: a transaction on keys or a
+     * complete range delete, whose result is not recorded for retries.
+     */
+    private boolean mayBeLarge(ProposedCommand proposed) {
+      Operation operation = proposed.operation();
+      return batch.version() >= 3
+          && settings.etcdApi()
+          && (operation.hasTransaction() || operation.getDeleteRange().getComplete())
+          && proposed.requestId() == null
+          && !operation.getTransaction().hasReplay()
+          && OperationInfo.compares(operation).stream().noneMatch(Compare::hasDocument)
+          && OperationInfo.steps(operation).stream()
+              .allMatch(step ->
+                  step.hasDeleteRange()
+                      ? step.getDeleteRange().getComplete()
+                      : OperationInfo.of(step).scope() != OperationInfo.Scope.DOCUMENTS);
     }
 
     /** Undoes the writes of an operation that is rejected partway through. */
@@ -384,9 +415,13 @@ final class CommandApplier {
         case PUT -> kv.put(operation.getPut());
         case DELETE -> kv.delete(operation.getDelete());
         case GET -> kv.get(operation.getGet());
-        case GET_RANGE -> atomically(() -> kv.getRange(operation.getGetRange()));
-        case DELETE_RANGE ->
-            kv.deleteRange(operation.getDeleteRange(), operation.getDeleteRange().getComplete());
+        case GET_RANGE -> atomically(() -> kv.getRange(operation.getGetRange(), 0));
+        case DELETE_RANGE -> {
+          DeleteRange range = operation.getDeleteRange();
+          yield batch.budget().isLarge()
+              ? atomically(() -> kv.deleteLargeRange(range, 0))
+              : kv.deleteRange(range, range.getComplete());
+        }
         case TRANSACTION -> transaction(operation.getTransaction(), proposed, ordinal);
         case LEASE_GRANT ->
             leases.grant(operation.getLeaseGrant(), derivedId(ordinal), requester.user());
@@ -443,7 +478,8 @@ final class CommandApplier {
             return batch.budget().isExhausted()
                 ? batch.budget().rejection()
                 : plan.run(
-                    Limits.TRANSACTION_BYTES, (step, _) -> executeStep(step, proposed, ordinal));
+                    batch.budget().maxResultBytes(),
+                    (step, usedBytes) -> executeStep(step, usedBytes, proposed, ordinal));
           });
       if (result.getTransaction().getSucceeded()) {
         transaction.getReplay().getRequestsList().forEach(this::recordReplayed);
@@ -451,11 +487,17 @@ final class CommandApplier {
       return result;
     }
 
-    private OperationResult executeStep(Operation step, ProposedCommand proposed, int ordinal) {
+    private OperationResult executeStep(
+        Operation step, long usedBytes, ProposedCommand proposed, int ordinal) {
       if (batch.budget().isExhausted()) {
         return batch.budget().rejection();
       }
       DeleteRange range = step.getDeleteRange();
+      if (batch.budget().isLarge() && (step.hasGetRange() || step.hasDeleteRange())) {
+        return step.hasGetRange()
+            ? kv.getRange(step.getGetRange(), usedBytes)
+            : kv.deleteLargeRange(range, usedBytes);
+      }
       if (!step.hasDeleteRange() || range.getComplete()) {
         return execute(step, proposed, ordinal);
       }
@@ -563,7 +605,10 @@ final class CommandApplier {
       if (keepsPrevious()) {
         changes.previous(old, batch);
         previousBytes += old.value().size();
-      } else if (omitsPrevious) {
+        omitsPrevious =
+            batch.budget().isLarge() && batch.budget().bytesWritten() > MAX_LARGE_PREVIOUS_BYTES;
+      } else if (omitsPrevious && omittedRevision != batch.revision()) {
+        omittedRevision = batch.revision();
         HistoryBounds.startRecording(batch.revision(), batch);
       }
     }

@@ -392,16 +392,18 @@ public final class Engine implements AutoCloseable {
     }
     StateSummary after = before.after(new TermIndex(term, index), batch, loaded);
     emptyRanges.update(batch);
-    synchronized (commitLock) {
-      committing = true;
-      onResults.accept(results);
-      // Invalidate the cached keys first, because the write may fail with an exception.
-      cache.invalidate(batch);
-      write(after, batch);
-      head = after;
-      committing = false;
+    try (Snapshot beforeDelete = batch.hasDeletedRanges() ? store.snapshot() : null) {
+      synchronized (commitLock) {
+        committing = true;
+        onResults.accept(results);
+        // Invalidate the cached keys first, because the write may fail with an exception.
+        cache.invalidate(batch);
+        write(after, batch);
+        head = after;
+        committing = false;
+      }
+      headers.update(batch, beforeDelete);
     }
-    headers.update(batch);
     if (batch.hasWrittenPrefix(ColumnFamily.META, Keyspace.DIGEST_MARKS)) {
       lastMark = new DigestMark(index, after.digestRoot());
       Consumer<StateView> listener = markListener;

@@ -36,8 +36,7 @@ final class UndoLog {
     static Read of(Operation step) {
       if (step.hasGet()) {
         Bytes key = Bytes.copyOf(step.getGet().getKey());
-        Bytes end = key.concat(Bytes.wrap(new byte[1]));
-        return new Read(step.getGet().getAtRevision(), key, end, true);
+        return new Read(step.getGet().getAtRevision(), key, key.successor(), true);
       }
       GetRange range = step.getGetRange();
       boolean byValue = range.getOrder() == GetRange.Order.VALUE;

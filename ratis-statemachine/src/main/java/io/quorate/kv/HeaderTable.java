@@ -5,6 +5,7 @@ import io.quorate.command.Bytes;
 import io.quorate.store.Batch;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.RecordHasher;
+import io.quorate.store.Snapshot;
 import io.quorate.store.StateReader;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -139,10 +140,18 @@ public final class HeaderTable implements AutoCloseable {
     return loaded && !page.overflowed ? RecordHeader.ABSENT : null;
   }
 
-  /** Applies the writes of a batch. Must be called for every batch, after it has been stored. */
-  public void update(Batch batch) {
+  /**
+   * Applies the writes of a batch. Must be called for every batch, after it has been stored.
+   *
+   * @param before the state before the batch if it {@link Batch#hasDeletedRanges}, and otherwise
+   *     null
+   */
+  public void update(Batch batch, @Nullable Snapshot before) {
     boolean updated = false;
     try {
+      if (before != null) {
+        batch.finishDeletedRanges(before, key -> update(key, null));
+      }
       batch.forEachWrite(ColumnFamily.KV, this::update);
       updated = true;
     } finally {

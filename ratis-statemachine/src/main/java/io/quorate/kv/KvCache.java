@@ -6,6 +6,7 @@ import io.quorate.store.Batch;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.RecordHasher;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -87,6 +88,9 @@ public final class KvCache {
    * stale values.
    */
   public void invalidate(Batch batch) {
+    if (batch.hasDeletedRanges()) {
+      Arrays.stream(stripes).forEach(stripe -> stripe.invalidateAll(batch.index()));
+    }
     batch.forEachWrite(
         ColumnFamily.KV,
         (key, record) -> {
@@ -134,6 +138,13 @@ public final class KvCache {
       lastWriteIndexes[(int) (hash >>> 52) & (LAST_WRITE_SLOTS - 1)] = index;
       if (ring != null) {
         ring.remove(key, (int) hash);
+      }
+    }
+
+    synchronized void invalidateAll(long index) {
+      Arrays.fill(lastWriteIndexes, index);
+      if (ring != null) {
+        Arrays.fill(ring.positions, 0);
       }
     }
 

@@ -72,6 +72,12 @@ public final class KvTable {
   /** The number of headers that are read together, between two checks of the work limit. */
   private static final int FETCH_KEYS = 64;
 
+  /** The most data that {@link #deleteLargeRange} reads before it deletes the keys. */
+  private static final int CHUNK_BYTES = 1 << 20;
+
+  /** The heap beyond which {@link #deleteLargeRange} deletes ranges instead of single keys. */
+  private static final int SINGLE_DELETE_BYTES = 2 << 20;
+
   private final Batch batch;
   private final HeaderTable headers;
   private final KeyExpiryIndex expiries;
@@ -123,8 +129,14 @@ public final class KvTable {
               return false;
             }
             boolean expired = mayHaveExpiredKeys() && row.load(false).ttlMs() <= 0;
-            return expired ? due.add(row.load(false)) : visitor.test(row);
+            if (!expired) {
+              return visitor.test(row);
+            }
+            due.add(row.load(false));
+            batch.budget().retain(due.getLast().key().size());
+            return true;
           });
+
       for (int i = 0; i < due.size() && !isExhausted(); i++) {
         remove(due.get(i), true);
       }
@@ -284,7 +296,7 @@ public final class KvTable {
     for (Operation operation : operations) {
       DeleteRange delete = operation.getDeleteRange();
       if (operation.hasGetRange()) {
-        var _ = RangeQuery.run(keys, operation.getGetRange(), Limits.TRANSACTION_BYTES, 0);
+        var _ = RangeQuery.run(keys, operation.getGetRange(), batch.budget().maxResultBytes(), 0);
       } else if (delete.getComplete()) {
         keys.visit(
             Bytes.copyOf(delete.getStart()), Bytes.copyOf(delete.getEnd()), false, _ -> true);
@@ -371,6 +383,60 @@ public final class KvTable {
   }
 
   /**
+   * Deletes a whole range in bounded memory. If that is rejected, the caller must roll back the
+   * batch.
+   *
+   * @param usedBytes the size of the results of the transaction's earlier steps
+   */
+  public OperationResult deleteLargeRange(DeleteRange range, long usedBytes) {
+    var result = DeleteRangeResult.newBuilder();
+    long resultBytes = usedBytes;
+    Bytes start = Bytes.copyOf(range.getStart());
+    Bytes end = Bytes.copyOf(range.getEnd());
+    batch.budget().seek();
+    while (true) {
+      var records = new LinkedHashMap<Bytes, Bytes>();
+      boolean needsValues = range.getReturnPrevious() || effects.keepsPrevious();
+      long[] room = {CHUNK_BYTES};
+      batch.scan(
+          ColumnFamily.KV,
+          start,
+          end,
+          (key, value) -> {
+            Bytes stored = needsValues ? value.bytes() : value.head(KvRecord.HEADER);
+            records.put(key, stored);
+            room[0] -= WorkBudget.RECORD_HEAP_BYTES + key.size() + stored.size();
+            return room[0] > 0 && !batch.budget().isExhausted();
+          });
+      boolean asRange = batch.budget().heapBytes() > SINGLE_DELETE_BYTES && !records.isEmpty();
+      if (asRange) {
+        batch.deleteKeys(start, records);
+      }
+      for (var record : records.entrySet()) {
+        KeyValue old = KvRecord.decode(record.getKey(), record.getValue(), batch.timeMs());
+        if (!asRange) {
+          batch.delete(ColumnFamily.KV, old.key(), Hash128.read(record.getValue().array(), 0));
+        }
+        expiries.remove(old, batch);
+        effects.deleted(old, false);
+        if (range.getReturnPrevious()) {
+          result.addPrevious(old.toProto());
+          resultBytes += Limits.RECORD_OVERHEAD_BYTES + old.key().size() + old.value().size();
+        }
+      }
+      result.setDeleted(result.getDeleted() + records.size());
+      if (resultBytes > batch.budget().maxResultBytes()) {
+        return Results.tooLarge(batch.budget().maxResultBytes());
+      } else if (batch.budget().isExhausted()) {
+        return batch.budget().rejection();
+      } else if (room[0] > 0) {
+        return OperationResult.newBuilder().setDeleteRange(result).build();
+      }
+      start = records.lastEntry().getKey().successor();
+    }
+  }
+
+  /**
    * Collects the keys for a range delete, stopping at the limit on how much one operation may
    * delete.
    */
@@ -426,8 +492,9 @@ public final class KvTable {
   }
 
   /** Reads a range. If it is rejected, the caller must roll back the batch. */
-  public OperationResult getRange(GetRange range) {
-    OperationResult result = RangeQuery.run(keys, range, Limits.TRANSACTION_BYTES, 0);
+  public OperationResult getRange(GetRange range, long usedBytes) {
+    OperationResult result =
+        RangeQuery.run(keys, range, batch.budget().maxResultBytes(), usedBytes);
     return keys.isExhausted() ? batch.budget().rejection() : result;
   }
 

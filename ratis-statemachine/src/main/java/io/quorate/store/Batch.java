@@ -1,5 +1,8 @@
 package io.quorate.store;
 
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
 import io.quorate.command.Bytes;
 import io.quorate.command.Entry;
 import io.quorate.store.BatchIndex.Slot;
@@ -8,10 +11,13 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SequencedMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,8 +43,17 @@ public final class Batch implements StateReader {
   private final Map<ColumnFamily, BatchIndex> slots = new EnumMap<>(ColumnFamily.class);
   private final List<Appended> appended = new ArrayList<>();
   private final WorkBudget budget = new WorkBudget();
+
+  /** The ranges of keys that {@link #deleteKeys} has deleted. Written slots take precedence. */
+  private final RangeSet<Bytes> deletedKeys = TreeRangeSet.create();
+
+  /** For each bucket of the digest, the sum of the hashes of those keys. */
+  private final Map<Integer, Hash128> deletedHashes = new HashMap<>();
+
+  private int savepoints;
   private int version = Entry.VERSION;
   private long revision;
+  private long stagedBytes;
   private @Nullable Deque<Runnable> undo;
 
   private record Appended(ColumnFamily columnFamily, Bytes key, Bytes value) {}
@@ -155,24 +170,55 @@ public final class Batch implements StateReader {
     if (slot != null && slot.written) {
       return slot.value;
     }
-    Bytes value = store.get(columnFamily, key);
+    Bytes value = stored(columnFamily, key);
     if (columnFamily.digested()) {
       setBase(slots(columnFamily).getOrCreate(key), columnFamily, key, value);
     }
     return value;
   }
 
+  private @Nullable Bytes stored(ColumnFamily columnFamily, Bytes key) {
+    if (!isInDeletedRange(columnFamily, key)) {
+      return store.get(columnFamily, key);
+    }
+    // The caller notes that the key was absent, which a rollback would make untrue.
+    Slot slot = slots(columnFamily).getOrCreate(key);
+    if (!slot.baseKnown) {
+      onRollBack(() -> slot.baseKnown = false);
+    }
+    return null;
+  }
+
+  private boolean isInDeletedRange(ColumnFamily columnFamily, Bytes key) {
+    return columnFamily == ColumnFamily.KV && !deletedKeys.isEmpty() && deletedKeys.contains(key);
+  }
+
   @Override
   public void scan(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
-    var merge = new MergingVisitor(columnFamily, start, end, false, visitor);
-    emptyRanges.scan(store, columnFamily, start, end, false, merge);
-    merge.visitRemaining();
+    scan(columnFamily, start, end, false, visitor);
   }
 
   @Override
   public void scanDescending(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
-    var merge = new MergingVisitor(columnFamily, start, end, true, visitor);
-    emptyRanges.scan(store, columnFamily, start, end, true, merge);
+    scan(columnFamily, start, end, true, visitor);
+  }
+
+  private void scan(
+      ColumnFamily columnFamily, Bytes start, Bytes end, boolean descending, Visitor visitor) {
+    var merge = new MergingVisitor(columnFamily, start, end, descending, visitor);
+    if (columnFamily != ColumnFamily.KV || deletedKeys.isEmpty()) {
+      emptyRanges.scan(store, columnFamily, start, end, descending, merge);
+    } else {
+      RangeSet<Bytes> parts = deletedKeys.complement().subRangeSet(EmptyRanges.range(start, end));
+      for (Range<Bytes> part : descending ? parts.asDescendingSetOfRanges() : parts.asRanges()) {
+        if (merge.stopped) {
+          break;
+        }
+        budget.seek();
+        emptyRanges.scan(
+            store, columnFamily, part.lowerEndpoint(), EmptyRanges.end(part), descending, merge);
+      }
+    }
     merge.visitRemaining();
   }
 
@@ -285,6 +331,22 @@ public final class Batch implements StateReader {
   }
 
   /**
+   * Writes a record to the store at once, so that it needs no memory. It can survive a crash
+   * without the rest of the batch, so readers must ignore it until the batch refers to it.
+   */
+  public void stage(ColumnFamily columnFamily, Bytes key, Bytes value) {
+    store.writeUnbatched(columnFamily, key, value);
+    stagedBytes += value.size();
+  }
+
+  /** Removes the records that this or an unfinished batch has staged, from a key on. */
+  public void discardStaged(ColumnFamily columnFamily, Bytes start) {
+    var keys = new ArrayList<Bytes>();
+    store.scanOnce(columnFamily, start, Bytes.EMPTY, (key, _) -> keys.add(key));
+    keys.forEach(key -> store.writeUnbatched(columnFamily, key, null));
+  }
+
+  /**
    * Tells the batch the hash that a record had before this log entry. The batch can then update the
    * state digest (the hash of all data) without reading the old record.
    *
@@ -300,7 +362,7 @@ public final class Batch implements StateReader {
    */
   public boolean hasWritten(ColumnFamily columnFamily, Bytes key) {
     Slot slot = slots(columnFamily).find(key);
-    return slot != null && slot.written;
+    return (slot != null && slot.written) || isInDeletedRange(columnFamily, key);
   }
 
   public void delete(ColumnFamily columnFamily, Bytes key) {
@@ -316,10 +378,65 @@ public final class Batch implements StateReader {
     write(slotWithBase(columnFamily, key, hash), null, null);
   }
 
+  /**
+   * Deletes consecutive keys without keeping them in memory. Only one operation of an entry may do
+   * this, and it must have a savepoint.
+   *
+   * @param start the start of a scan, which has found exactly the given records
+   * @param records the keys, and at least the hash at the start of each record
+   */
+  public void deleteKeys(Bytes start, SequencedMap<Bytes, Bytes> records) {
+    if (deletedKeys.isEmpty()) {
+      onRollBack(deletedKeys::clear);
+      onRollBack(deletedHashes::clear);
+    }
+    records.forEach((key, record) -> {
+      Hash128 hash = Hash128.read(record.array(), 0);
+      if (slots(ColumnFamily.KV).find(key) != null) {
+        delete(ColumnFamily.KV, key, hash);
+      } else {
+        budget.write(key.size());
+        deletedHashes.merge(RecordHasher.bucket(key), hash, Hash128::plus);
+      }
+    });
+    deletedKeys.add(Range.closedOpen(start, records.lastEntry().getKey().successor()));
+  }
+
+  /** Returns whether {@link #deleteKeys} was used, whose keys {@link #forEachWrite} omits. */
+  public boolean hasDeletedRanges() {
+    return !deletedKeys.isEmpty();
+  }
+
+  /**
+   * Finishes the work of {@link #deleteKeys} after the batch has been stored, by giving each key a
+   * tombstone of its own. The range tombstone has made the delete atomic, but {@link
+   * CompactionControl} can neither tell how much it deletes nor compact it in small steps.
+   *
+   * @param before the state before the batch
+   * @param deleted receives each key that {@link #forEachWrite} omits
+   */
+  public void finishDeletedRanges(Snapshot before, Consumer<Bytes> deleted) {
+    boolean[] isFull = {false};
+    for (Range<Bytes> range : deletedKeys.asRanges()) {
+      before.scanOnce(
+          ColumnFamily.KV,
+          range.lowerEndpoint(),
+          range.upperEndpoint(),
+          (key, _) -> {
+            Slot slot = slots(ColumnFamily.KV).find(key);
+            if (slot == null || !slot.written || slot.isNoOp()) {
+              deleted.accept(key);
+              isFull[0] = isFull[0] || !store.tryDelete(ColumnFamily.KV, key);
+            }
+            return true;
+          });
+    }
+  }
+
   private Slot slot(ColumnFamily columnFamily, Bytes key) {
     Slot slot = slots(columnFamily).getOrCreate(key);
     if (columnFamily.digested() && !slot.baseKnown) {
-      setBase(slot, columnFamily, key, store.get(columnFamily, key));
+      setBase(slot, columnFamily, key, stored(columnFamily, key));
     }
     return slot;
   }
@@ -342,7 +459,12 @@ public final class Batch implements StateReader {
 
   private void write(Slot slot, @Nullable Bytes value, @Nullable Hash128 hash) {
     budget.write(slot.key.size() + (value == null ? 0 : value.size()));
-    if (undo != null) {
+    budget.retain(
+        (slot.written ? 0 : WorkBudget.RECORD_HEAP_BYTES + slot.key.size())
+            + (value == null ? 0 : value.size())
+            - (slot.value == null ? 0 : slot.value.size()));
+    if (undo != null && slot.savepoint != savepoints) {
+      slot.savepoint = savepoints;
       boolean written = slot.written;
       Bytes before = slot.value;
       Hash128 hashBefore = slot.hash;
@@ -366,6 +488,7 @@ public final class Batch implements StateReader {
       throw new IllegalStateException("a savepoint is already active");
     }
     undo = new ArrayDeque<>();
+    savepoints++;
   }
 
   public boolean hasSavepoint() {
@@ -413,18 +536,19 @@ public final class Batch implements StateReader {
    */
   @FunctionalInterface
   public interface DigestVisitor {
-    void visit(Bytes key, @Nullable Hash128 before, @Nullable Hash128 after);
+    void visit(int bucket, @Nullable Hash128 before, @Nullable Hash128 after);
   }
 
   /** Visits every record that the entry wrote in the column families covered by the digest. */
   public void forEachDigestChange(DigestVisitor visitor) {
+    deletedHashes.forEach((bucket, sum) -> visitor.visit(bucket, sum, null));
     for (ColumnFamily columnFamily : COLUMN_FAMILIES) {
       if (!columnFamily.digested()) {
         continue;
       }
       for (Slot slot : slots(columnFamily).all()) {
         if (slot.written && !slot.isNoOp()) {
-          visitor.visit(slot.key, slot.base, hash(columnFamily, slot));
+          visitor.visit(RecordHasher.bucket(slot.key), slot.base, hash(columnFamily, slot));
         }
       }
     }
@@ -456,7 +580,7 @@ public final class Batch implements StateReader {
     for (BatchIndex batchIndex : slots.values()) {
       records += batchIndex.all().size();
     }
-    return records > WriteBuffer.MAX_RECORDS;
+    return records > WriteBuffer.MAX_RECORDS || hasDeletedRanges();
   }
 
   /**
@@ -466,6 +590,10 @@ public final class Batch implements StateReader {
    */
   long moveTo(WriteBuffer buffer) {
     long before = buffer.bytes();
+    deletedKeys
+        .asRanges()
+        .forEach(range ->
+            buffer.deleteRange(ColumnFamily.KV, range.lowerEndpoint(), range.upperEndpoint()));
     for (ColumnFamily columnFamily : COLUMN_FAMILIES) {
       for (Slot slot : slots(columnFamily).all()) {
         if (slot.written && !slot.isNoOp()) {
@@ -481,7 +609,7 @@ public final class Batch implements StateReader {
     for (Appended record : appended) {
       buffer.append(record.columnFamily, record.key, record.value);
     }
-    return buffer.bytes() - before;
+    return buffer.bytes() - before + stagedBytes;
   }
 
   private BatchIndex slots(ColumnFamily columnFamily) {

@@ -32,10 +32,13 @@ final class BatchIndex {
 
     boolean written;
 
-    /** The hash of the new record, or null if it has not been computed yet. */
     @Nullable Bytes value;
 
+    /** The hash of the new record, or null if it has not been computed yet. */
     @Nullable Hash128 hash;
+
+    /** The number of the last savepoint that has saved this slot. */
+    int savepoint;
 
     private Slot(Bytes key) {
       this.key = key;

@@ -623,6 +623,39 @@ public final class RocksStore implements StateReader, AutoCloseable {
         });
   }
 
+  /** Stores a record that is not part of any batch, or deletes it if the value is null. */
+  void writeUnbatched(ColumnFamily columnFamily, Bytes key, @Nullable Bytes value) {
+    use(
+        "writing a record",
+        database -> {
+          if (value == null) {
+            database.delete(family(columnFamily), withoutWal, key.array());
+          } else {
+            database.put(family(columnFamily), withoutWal, key.array(), value.array());
+          }
+          return null;
+        });
+  }
+
+  /** Buffers a tombstone that is not part of any batch. Returns false if the disk is full. */
+  boolean tryDelete(ColumnFamily columnFamily, Bytes key) {
+    try {
+      return use(
+          "writing a batch",
+          database -> {
+            synchronized (writeBuffer) {
+              if (writeBuffer.isFull()) {
+                drainWriteBuffer(database);
+              }
+              writeBuffer.delete(columnFamily, key);
+              return true;
+            }
+          });
+    } catch (StorageFullException e) {
+      return false;
+    }
+  }
+
   /**
    * Passes the buffered writes to RocksDB. If RocksDB returns an error, the writes remain buffered
    * for a later attempt.

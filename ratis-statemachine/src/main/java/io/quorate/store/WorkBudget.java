@@ -1,5 +1,6 @@
 package io.quorate.store;
 
+import io.quorate.command.Limits;
 import io.quorate.command.Results;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.OperationResult;
@@ -41,6 +42,37 @@ public final class WorkBudget {
   private static final long SEEK = 96 * UNIT;
   private static final long MIN_PROGRESS = 64 * UNIT;
 
+  /** The estimated heap for a written record, apart from its key and value. */
+  public static final int RECORD_HEAP_BYTES = 256;
+
+  /** The limits of one operation. */
+  public enum Limit {
+    NORMAL(OPERATION_UNITS, Long.MAX_VALUE, Long.MAX_VALUE, Limits.TRANSACTION_BYTES),
+
+    /**
+     * For the writes of etcd's clients, which cannot be split. The heap must fit the smallest
+     * memory budget, the written bytes the default disk reserve, and the result a frame between
+     * nodes.
+     */
+    LARGE(1 << 20, 32 << 20, 192 << 20, 8 << 20),
+
+    /** For deleting the expired keys that a large operation would find. */
+    LARGE_EXPIRY(1 << 20, 4 << 20, 16 << 20, 8 << 20);
+
+    private final long units;
+    private final long heapBytes;
+    private final long writtenBytes;
+    private final long resultBytes;
+
+    Limit(long units, long heapBytes, long writtenBytes, long resultBytes) {
+      this.units = units;
+      this.heapBytes = heapBytes;
+      this.writtenBytes = writtenBytes;
+      this.resultBytes = resultBytes;
+    }
+  }
+
+  private Limit limit = Limit.NORMAL;
   private long used;
 
   // These counters track the work done by the operation that is being applied.
@@ -50,15 +82,41 @@ public final class WorkBudget {
   private long recordsWritten;
   private long bytesWritten;
   private long values;
+  private long heapBytes;
 
   /** Starts a new operation by resetting the per-operation work counters. */
-  public void beginOperation() {
+  public void beginOperation(Limit operationLimit) {
+    limit = operationLimit;
+    heapBytes = 0;
     usedBefore = used;
     recordsRead = 0;
     bytesRead = 0;
     recordsWritten = 0;
     bytesWritten = 0;
     values = 0;
+  }
+
+  /** Returns whether the operation may change more data than fits in the heap. */
+  public boolean isLarge() {
+    return limit != Limit.NORMAL;
+  }
+
+  /** Returns the limit on the {@link Results#valueBytes} of the operation's result. */
+  public long maxResultBytes() {
+    return limit.resultBytes;
+  }
+
+  public long bytesWritten() {
+    return bytesWritten;
+  }
+
+  public long heapBytes() {
+    return heapBytes;
+  }
+
+  /** Counts memory that stays in use until the entry has been stored. */
+  public void retain(long bytes) {
+    heapBytes += bytes;
   }
 
   /** Counts the read of one record of the given size toward the log entry's work limit. */
@@ -141,7 +199,9 @@ public final class WorkBudget {
    * additional records and bytes.
    */
   public boolean isExhaustedAfter(long records, long bytes) {
-    return used - usedBefore + records * UNIT + bytes * BYTE_WRITTEN >= OPERATION_UNITS * UNIT;
+    return used - usedBefore + records * UNIT + bytes * BYTE_WRITTEN >= limit.units * UNIT
+        || heapBytes + records * RECORD_HEAP_BYTES + bytes >= limit.heapBytes
+        || bytesWritten + bytes >= limit.writtenBytes;
   }
 
   /**
@@ -157,6 +217,22 @@ public final class WorkBudget {
    * operation is allowed to.
    */
   public OperationResult rejection() {
+    if (isLarge()) {
+      return Results.rejected(
+          ErrorCode.TOO_LARGE,
+          String.format(
+              Locale.ROOT,
+              "the write is too large to be atomic: it was stopped after reading %,d records, at"
+                  + " %,d of %,d units of work, %d of %d MiB written and %d of %d MiB of memory;"
+                  + " nothing was changed, use smaller ranges",
+              recordsRead,
+              (used - usedBefore) / UNIT,
+              limit.units,
+              bytesWritten >> 20,
+              limit.writtenBytes >> 20,
+              heapBytes >> 20,
+              limit.heapBytes >> 20));
+    }
     return Results.rejected(
         ErrorCode.TOO_LARGE,
         String.format(

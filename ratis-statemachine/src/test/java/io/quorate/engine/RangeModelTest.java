@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.google.protobuf.ByteString;
 import io.quorate.TestOperations;
 import io.quorate.TestResults;
+import io.quorate.command.Command;
 import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Results;
@@ -25,7 +26,8 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares random ranges and nested transactions, as writes and as reads, with a sorted map. */
 class RangeModelTest extends EngineFixture {
@@ -39,8 +41,10 @@ class RangeModelTest extends EngineFixture {
   private long revision;
   private boolean changed;
 
-  @Test
-  void matchesTheModel() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void matchesTheModel(boolean largeOperations) {
+    driver.run(new Command.Configure(0, 0, 0, 0, 0, 0).withFlags(false, false, largeOperations));
     var grant = ProposedCommand.of(TestOperations.grantLease(LEASE, 1_000_000_000));
     revision = driver.entry(grant).getFirst().result().getObservedRevision();
     for (int round = 0; round < 2000; round++) {
