@@ -53,6 +53,11 @@ public interface WatchApi {
     @Nullable WatchResponse pollRecent(int maxBytes);
 
     /**
+     * Undoes the last poll, for a consumer that must wait for memory before it keeps the events.
+     */
+    void putBack();
+
+    /**
      * Requests a response as soon as all events up to a revision have been returned, and before any
      * later event. Its revision is at least the requested one. Replaces an earlier request. Must
      * not be called during a snapshot.

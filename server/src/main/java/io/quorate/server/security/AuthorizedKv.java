@@ -263,6 +263,11 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api)
       }
 
       @Override
+      public void putBack() {
+        stream.putBack();
+      }
+
+      @Override
       public void requestProgress(long revision) {
         stream.requestProgress(revision);
       }

@@ -79,6 +79,11 @@ class WatchProgressTest {
     }
 
     @Override
+    public void putBack() {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
     public void requestProgress(long revision) {
       requested.add(revision);
     }

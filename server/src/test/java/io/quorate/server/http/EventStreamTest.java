@@ -79,6 +79,11 @@ class EventStreamTest {
     }
 
     @Override
+    public void putBack() {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
     public void requestProgress(long revision) {}
 
     @Override

@@ -289,6 +289,11 @@ class AuthorizerTest {
     }
 
     @Override
+    public void putBack() {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
     public void requestProgress(long revision) {}
 
     @Override

@@ -61,6 +61,11 @@ final class TrackedWatch implements WatchStream {
   }
 
   @Override
+  public void putBack() {
+    stream.putBack();
+  }
+
+  @Override
   public void requestProgress(long revision) {
     stream.requestProgress(revision);
   }

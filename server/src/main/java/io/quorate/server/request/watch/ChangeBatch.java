@@ -13,30 +13,36 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Consecutive changes from the change log. A batch always ends with an operation, so that the last
- * matching event of each transaction is known.
+ * Consecutive changes from the change log. A batch ends with an operation, unless that is too large
+ * to be kept in memory.
  *
- * @param end the position after the last change, whether or not watches can see that change
+ * @param end the position after the last change, whether or not it was selected
+ * @param partial whether the mutations belong to one operation, which has further selected changes
  */
-record ChangeBatch(List<Mutation> mutations, WatchCursor end) {
+record ChangeBatch(List<Mutation> mutations, WatchCursor end, boolean partial) {
   /**
    * A batch ends at a multiple of this number if possible. Watchers that read the log from
    * different positions therefore soon request the same pages.
    */
   private static final int ALIGNMENT = 512;
 
+  /** The estimated heap of an operation's selected changes beyond which a batch is partial. */
+  static final int MAX_OPERATION_BYTES = 2 << 20;
+
   /**
    * Reads the next changes after a cursor, if the view has any.
    *
    * @throws RequestException CURSOR_EXPIRED if the next change is no longer retained
    */
-  static ChangeBatch read(StateView view, WatchCursor after) {
+  static ChangeBatch read(StateView view, WatchCursor after, Predicate<Mutation> selected) {
     var mutations = new ArrayList<Mutation>();
     WatchCursor cursor = after;
-    int transaction = 0;
+    WatchCursor operationStart = after;
+    int earlierMutations = 0;
+    long operationBytes = 0;
     boolean inOperation = true;
     for (boolean first = true; inOperation && cursor.counter() < view.operations(); first = false) {
-      int limit = first ? ALIGNMENT - (int) (cursor.counter() % ALIGNMENT) : ALIGNMENT;
+      int limit = ALIGNMENT - (int) (cursor.counter() % ALIGNMENT);
       List<ChangeRecord> records = view.changes(cursor.counter() + 1, limit);
       // The reader skips trimmed changes silently, even those trimmed after the view was opened.
       if (records.isEmpty() || records.getFirst().counter() != cursor.counter() + 1) {
@@ -44,13 +50,22 @@ record ChangeBatch(List<Mutation> mutations, WatchCursor end) {
       }
       for (ChangeRecord record : records) {
         Change change = record.change();
-        cursor = advance(cursor, record);
-        if (Mutation.isVisible(change)) {
-          mutations.add(new Mutation(cursor, change, transaction));
+        var mutation = new Mutation(advance(cursor, record), change);
+        if (Mutation.isVisible(change) && selected.test(mutation)) {
+          if (operationBytes > MAX_OPERATION_BYTES) {
+            return earlierMutations > 0
+                ? new ChangeBatch(mutations.subList(0, earlierMutations), operationStart, false)
+                : new ChangeBatch(mutations, cursor.withRevision(change.getRevision() - 1), true);
+          }
+          mutations.add(mutation);
+          operationBytes += mutation.heapBytes();
         }
+        cursor = mutation.cursor();
         inOperation = !change.getLast();
         if (!inOperation) {
-          transaction++;
+          operationStart = cursor;
+          earlierMutations = mutations.size();
+          operationBytes = 0;
           if (!first) {
             break;
           }
@@ -59,7 +74,8 @@ record ChangeBatch(List<Mutation> mutations, WatchCursor end) {
     }
     // The revision may have jumped since the last change.
     boolean atHead = cursor.counter() == view.operations();
-    return new ChangeBatch(mutations, atHead ? cursor.withRevision(view.revision()) : cursor);
+    return new ChangeBatch(
+        mutations, atHead ? cursor.withRevision(view.revision()) : cursor, false);
   }
 
   private static WatchCursor advance(WatchCursor cursor, ChangeRecord record) {
@@ -68,10 +84,9 @@ record ChangeBatch(List<Mutation> mutations, WatchCursor end) {
     return cursor.snapshotKey() == null ? next : next.withSnapshotKey(cursor.snapshotKey());
   }
 
-  /** Returns the first page of the mutations that a watch selects. */
-  Page toPage(Predicate<Mutation> filter, WatchTarget target) {
-    return Page.of(
-        Mutation.toEvents(mutations.stream().filter(filter).toList(), target), end, target);
+  /** Returns the first page of the mutations. */
+  Page toPage(WatchTarget target) {
+    return Page.of(Mutation.toEvents(mutations, partial, target), end, target);
   }
 
   static RequestException expired(StateView view) {

@@ -3,6 +3,7 @@ package io.quorate.server.request.watch;
 import com.google.common.collect.HashMultimap;
 import com.google.common.collect.Multiset;
 import com.google.common.collect.SetMultimap;
+import com.google.common.collect.Sets;
 import com.google.common.collect.TreeMultiset;
 import com.google.protobuf.ByteString;
 import io.quorate.server.request.watch.WatchTarget.Kind;
@@ -11,8 +12,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Routes changes to the feeds whose targets they match, and limits the total size of the feeds. The
@@ -20,6 +23,9 @@ import java.util.Map;
  * whose common prefix its key has. Not thread-safe.
  */
 final class FeedIndex {
+  /** The most events that a large operation adds to one feed, so that it evicts no others. */
+  private static final int MAX_LARGE_MATCHES = 512;
+
   /** The events that one batch added to one feed. */
   private record Appended(Feed feed, long lastCounter, long bytes) {}
 
@@ -38,13 +44,26 @@ final class FeedIndex {
   private final Deque<Appended> appended = new ArrayDeque<>();
   private long bytes;
 
+  /** The matching changes that have no events yet, because their operation has not ended. */
+  private final Map<Feed, List<Mutation>> matches = new HashMap<>();
+
+  /** The feeds that skip the current large operation. Their watchers read it from the disk. */
+  private final Set<Feed> skipping = new HashSet<>();
+
+  private boolean inLargeOperation;
+  private long matchedBytes;
+
   FeedIndex(long maxBytes) {
     this.maxBytes = maxBytes;
   }
 
   /** Returns the feed of a target. A new feed receives the changes after the given counter. */
   Feed open(WatchTarget target, long counter) {
+    boolean missedChanges = inLargeOperation && !feeds.containsKey(target);
     Feed feed = feeds.computeIfAbsent(target, _ -> new Feed(target, counter));
+    if (missedChanges) {
+      skipping.add(feed);
+    }
     Route route = Route.of(target);
     if (routes.put(route, feed) && route.kind == Kind.RANGE) {
       prefixLengths.add(route.name.size());
@@ -54,6 +73,7 @@ final class FeedIndex {
 
   void remove(Feed feed) {
     feeds.remove(feed.target, feed);
+    skipping.remove(feed);
     Route route = Route.of(feed.target);
     if (routes.remove(route, feed) && route.kind == Kind.RANGE) {
       prefixLengths.remove(route.name.size());
@@ -61,6 +81,7 @@ final class FeedIndex {
     if (feeds.isEmpty()) {
       appended.clear();
       bytes = 0;
+      endOperation();
     }
   }
 
@@ -72,38 +93,67 @@ final class FeedIndex {
     return feeds.values().stream().flatMap(feed -> feed.watchers.stream()).toList();
   }
 
-  /** Adds the events of a batch to the feeds, and returns the feeds that have new events. */
+  /**
+   * Adds the events of a batch to the feeds, and returns the feeds that have new events. The events
+   * of a partial batch are added once its operation has ended.
+   */
   Collection<Feed> append(ChangeBatch batch) {
-    Map<Feed, List<Mutation>> matches = new HashMap<>();
+    inLargeOperation |= batch.partial();
     for (Mutation mutation : batch.mutations()) {
       if (!mutation.isKey()) {
-        match(Kind.COLLECTION, mutation.collection(), mutation, matches);
+        match(Kind.COLLECTION, mutation.collection(), mutation);
         continue;
       }
       ByteString key = mutation.key();
-      match(Kind.KEY, key, mutation, matches);
+      match(Kind.KEY, key, mutation);
       for (int length : prefixLengths.elementSet()) {
         if (length > key.size()) {
           break;
         }
-        match(Kind.RANGE, key.substring(0, length), mutation, matches);
+        match(Kind.RANGE, key.substring(0, length), mutation);
       }
     }
+    if (batch.partial()) {
+      return List.of();
+    }
     matches.forEach(this::append);
-    return matches.keySet();
+    skipping.forEach(feed -> feed.trim(batch.end().counter()));
+    var changed = List.copyOf(Sets.union(matches.keySet(), skipping));
+    endOperation();
+    return changed;
   }
 
-  private void match(
-      Kind kind, ByteString name, Mutation mutation, Map<Feed, List<Mutation>> matches) {
+  private void endOperation() {
+    matches.clear();
+    skipping.clear();
+    inLargeOperation = false;
+    matchedBytes = 0;
+  }
+
+  private void match(Kind kind, ByteString name, Mutation mutation) {
     for (Feed feed : routes.get(new Route(kind, name))) {
       if (feed.target.matches(mutation)) {
-        matches.computeIfAbsent(feed, _ -> new ArrayList<>()).add(mutation);
+        add(feed, mutation);
       }
+    }
+  }
+
+  private void add(Feed feed, Mutation mutation) {
+    if (skipping.contains(feed)) {
+      return;
+    }
+    List<Mutation> matching = matches.computeIfAbsent(feed, _ -> new ArrayList<>());
+    matching.add(mutation);
+    matchedBytes += mutation.heapBytes();
+    if (inLargeOperation && (matching.size() > MAX_LARGE_MATCHES || matchedBytes > maxBytes / 2)) {
+      matching.forEach(dropped -> matchedBytes -= dropped.heapBytes());
+      matches.remove(feed);
+      skipping.add(feed);
     }
   }
 
   private void append(Feed feed, List<Mutation> matching) {
-    List<Event> events = Mutation.toEvents(matching, feed.target);
+    List<Event> events = Mutation.toEvents(matching, false, feed.target);
     feed.append(events);
     long added = events.stream().mapToLong(Event::heapBytes).sum();
     appended.add(new Appended(feed, events.getLast().cursor().counter(), added));
@@ -117,6 +167,7 @@ final class FeedIndex {
 
   /** Makes all feeds start after the given counter. */
   void skipTo(long counter) {
+    endOperation();
     feeds.values().forEach(feed -> feed.trim(counter));
   }
 }

@@ -5,6 +5,7 @@ import io.quorate.proto.internal.v1.Change;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.KeyValue;
 import io.quorate.proto.v1.WatchEvent;
+import io.quorate.server.api.WatchApi;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -12,14 +13,17 @@ import java.util.List;
  * A change that watches can see: one to a key or a document, or the removal of a collection.
  *
  * @param cursor the position after the change
- * @param transaction a number that the changes of one operation share within a {@link ChangeBatch}
  */
-record Mutation(WatchCursor cursor, Change change, int transaction) {
+record Mutation(WatchCursor cursor, Change change) {
   static boolean isVisible(Change change) {
     return change.hasPut()
         || change.hasDelete()
         || change.hasDocument()
         || change.getCollection().getDropped();
+  }
+
+  long heapBytes() {
+    return WatchApi.EVENT_OVERHEAD_BYTES + change.getSerializedSize();
   }
 
   boolean isKey() {
@@ -41,13 +45,19 @@ record Mutation(WatchCursor cursor, Change change, int transaction) {
     return change.hasPut() ? change.getPut() : change.getDelete();
   }
 
-  /** Converts the mutations of a batch that match one watch to the events of that watch. */
-  static List<Event> toEvents(List<Mutation> matching, WatchTarget target) {
+  /**
+   * Converts the mutations that match one watch to the events of that watch.
+   *
+   * @param partial whether the last operation has further matching changes
+   */
+  static List<Event> toEvents(List<Mutation> matching, boolean partial, WatchTarget target) {
     var events = new ArrayList<Event>(matching.size());
     for (int i = 0; i < matching.size(); i++) {
       Mutation mutation = matching.get(i);
       boolean last =
-          i + 1 == matching.size() || matching.get(i + 1).transaction != mutation.transaction;
+          i + 1 == matching.size()
+              ? !partial
+              : matching.get(i + 1).change.getRevision() != mutation.change.getRevision();
       WatchEvent.Builder event = mutation.describe(target).setLastInTransaction(last);
       events.add(Event.of(last ? mutation.cursor : mutation.cursorInTransaction(), event));
     }

@@ -99,10 +99,11 @@ final class SnapshotReader {
   private Page read(StateView view, WatchCursor cursor) {
     Bytes sent = Objects.requireNonNull(cursor.snapshotKey());
     if (!sent.isEmpty() && cursor.counter() < view.operations()) {
-      return ChangeBatch.read(view, cursor)
-          .toPage(
-              change -> target.matches(change) && Bytes.copyOf(change.key()).compareTo(sent) <= 0,
-              target);
+      return ChangeBatch.read(
+              view,
+              cursor,
+              change -> target.matches(change) && Bytes.copyOf(change.key()).compareTo(sent) <= 0)
+          .toPage(target);
     }
     WatchCursor head = WatchStart.head(view, cursor.group());
     Bytes from = sent.isEmpty() ? sent : sent.concat(LOWEST_SUFFIX);

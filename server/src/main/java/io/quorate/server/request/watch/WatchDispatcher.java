@@ -193,7 +193,11 @@ final class WatchDispatcher implements AutoCloseable {
       if (from.cursor.counter() < view.operations() || from.cursor.revision() < view.revision()) {
         WatchCursor end;
         try {
-          ChangeBatch batch = ChangeBatch.read(view, from.cursor);
+          ChangeBatch batch = ChangeBatch.read(view, from.cursor, _ -> true);
+          while (batch.partial() && !closed) {
+            var _ = append(from, batch);
+            batch = ChangeBatch.read(view, batch.end(), _ -> true);
+          }
           end = batch.end();
           notifier.add(append(from, batch));
         } catch (RequestException e) {
@@ -219,7 +223,9 @@ final class WatchDispatcher implements AutoCloseable {
       return List.of();
     }
     Collection<Feed> changed = feeds.append(batch);
-    position = new Position(from.generation, batch.end());
+    if (!batch.partial()) {
+      position = new Position(from.generation, batch.end());
+    }
     return changed;
   }
 

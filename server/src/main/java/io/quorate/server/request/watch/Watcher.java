@@ -45,8 +45,12 @@ final class Watcher implements WatchStream {
   private volatile boolean loading;
   private volatile long lastResponseNanos;
 
-  /** The position of the last response or later. Written only by {@link #next}. */
+  /** The position of the last response or later. Written only while holding the monitor. */
   private volatile WatchCursor cursor;
+
+  /** The position before the last page. */
+  @GuardedBy("this")
+  private WatchCursor previous;
 
   @GuardedBy("this")
   private boolean established;
@@ -68,6 +72,7 @@ final class Watcher implements WatchStream {
     this.feed = feed;
     this.generation = generation;
     this.cursor = cursor;
+    this.previous = cursor;
     this.needsLeader = needsLeader;
     this.onClose = onClose;
     this.lastResponseNanos = shared.clock.getAsLong();
@@ -165,8 +170,14 @@ final class Watcher implements WatchStream {
         throw missing;
       }
     }
+    previous = cursor;
     cursor = taken.end();
     return taken.response();
+  }
+
+  @Override
+  public synchronized void putBack() {
+    cursor = previous;
   }
 
   @Override
@@ -201,7 +212,7 @@ final class Watcher implements WatchStream {
 
   private Page readChanges(WatchCursor after) {
     try (StateView view = shared.source.view(generation)) {
-      return ChangeBatch.read(view, after).toPage(feed.target::matches, feed.target);
+      return ChangeBatch.read(view, after, feed.target::matches).toPage(feed.target);
     }
   }
 

@@ -178,6 +178,43 @@ class WatchManagerTest {
   }
 
   @Test
+  void aLargeOperationArrivesInPagesAndOnlyItsLastMatchingEventEndsIt() {
+    WatchedState node = node();
+    node.apply(SETTINGS.withFlags(false, true, true));
+    for (int first = 10_000; first < 40_000; first += 1_000) {
+      node.apply(
+          IntStream.range(first, first + 1_000)
+              .mapToObj(i -> WatchedState.putOf("a/" + i, ""))
+              .toList());
+    }
+    Map<TestWatch, Integer> counts =
+        Map.of(
+            watch(node, PREFIX + "whole_transactions: true"), 30_000,
+            watch(node, "prefix: 'a/1'"), 10_000,
+            watch(node, "prefix: 'a/2000'"), 10,
+            watch(node, "key: 'a/10000'"), 1);
+    TestWatch unaffected = watch(node, "prefix: 'b'");
+    long revision =
+        node.write("delete_range { start: 'a/' end: 'a0' complete: true }").getRevision();
+    node.put("b", "");
+
+    counts.forEach((watch, count) -> {
+      var events = new ArrayList<WatchEvent>();
+      while (events.size() < count) {
+        var response = watch.next();
+        assertTrue(response.getEventsCount() < 10_000);
+        events.addAll(response.getEventsList());
+        assertEquals(events.size() == count, response.getRevision() >= revision);
+      }
+      assertEquals((long) count, events.stream().map(WatchEvent::getKv).distinct().count());
+      assertEquals(
+          List.of(events.getLast()),
+          events.stream().filter(WatchEvent::getLastInTransaction).toList());
+    });
+    unaffected.expect("PUT b;");
+  }
+
+  @Test
   void requestedProgressArrivesWithoutDelayAndBeforeLaterEvents() {
     WatchedState node = node();
     TestWatch busy = watch(node, PREFIX);
@@ -653,7 +690,7 @@ class WatchManagerTest {
             "prefix: 'b/' " + at(inSnapshot))) {
       assertEquals(ErrorCode.INVALID_ARGUMENT, rejection(node, bad), bad);
     }
-    assertEquals(ErrorCode.TOO_LARGE, rejection(node, "prefix: '" + "k".repeat(4_097) + "'"));
+    assertEquals(ErrorCode.TOO_LARGE, rejection(node, "prefix: '" + "k".repeat(16_385) + "'"));
 
     WatchedState other = node();
     other.groupId = "11111111-2222-4333-8444-555555555555";
