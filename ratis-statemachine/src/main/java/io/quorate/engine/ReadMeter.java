@@ -13,6 +13,6 @@ public interface ReadMeter {
    */
   default void work(long units) {}
 
-  /** Called repeatedly while the read waits for a search index to open. */
+  /** Called repeatedly while the read waits for a search index to open, or for memory. */
   default void idle() {}
 }

@@ -57,6 +57,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -284,6 +285,18 @@ public final class StateView implements AutoCloseable {
     var plan = new TransactionPlan(operation.getTransaction(), keys(), reader);
     UndoLog undo = undoLog(plan.steps().stream().map(UndoLog.Read::of).toList());
     return plan.run(maxBytes, (step, usedBytes) -> evaluateStep(step, undo, maxBytes, usedBytes));
+  }
+
+  /** Runs a validated range read, with an overflow as described in {@link RangeQuery#run}. */
+  public OperationResult evaluate(
+      Operation range, long maxBytes, Consumer<io.quorate.proto.v1.KeyValue> overflow) {
+    var read = UndoLog.Read.of(range);
+    KeySource source = at(read, undoLog(List.of(read))).keys();
+    return RangeQuery.run(source, range.getGetRange(), maxBytes, 0, overflow);
+  }
+
+  public ReadMeter meter() {
+    return meter;
   }
 
   private OperationResult evaluateStep(

@@ -9,6 +9,7 @@ import io.quorate.proto.v1.GetRangeResult;
 import io.quorate.proto.v1.OperationResult;
 import java.util.Comparator;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +20,11 @@ public final class RangeQuery {
   /** A record is in memory as an object, as a message, and in the encoded reply. */
   public static final int COPIES = 3;
 
+  /** The size of a result beyond which its records go to the overflow, if there is one. */
+  private static final int MAX_BYTES_BEFORE_OVERFLOW = 1 << 20;
+
   private final KeySource source;
+  private final @Nullable Consumer<io.quorate.proto.v1.KeyValue> overflow;
   private final GetRange range;
   private final long maxBytes;
   private final long limit;
@@ -33,10 +38,16 @@ public final class RangeQuery {
 
   private long count;
   private long matches;
+  private long overflowed;
   private long bytes;
   private long reservedBytes;
 
-  private RangeQuery(KeySource source, GetRange range, long maxBytes) {
+  private RangeQuery(
+      KeySource source,
+      GetRange range,
+      long maxBytes,
+      @Nullable Consumer<io.quorate.proto.v1.KeyValue> overflow) {
+    this.overflow = overflow;
     this.source = source;
     this.range = range;
     this.maxBytes = maxBytes;
@@ -64,7 +75,20 @@ public final class RangeQuery {
    */
   public static OperationResult run(
       KeySource source, GetRange range, long maxBytes, long usedBytes) {
-    var query = new RangeQuery(source, range, maxBytes - usedBytes);
+    return run(source, range, maxBytes, usedBytes, null);
+  }
+
+  /**
+   * Reads a range. If it is in key order, the result has only the first megabyte, and the overflow
+   * receives the other records.
+   */
+  public static OperationResult run(
+      KeySource source,
+      GetRange range,
+      long maxBytes,
+      long usedBytes,
+      @Nullable Consumer<io.quorate.proto.v1.KeyValue> overflow) {
+    var query = new RangeQuery(source, range, maxBytes - usedBytes, overflow);
     source.visit(
         Bytes.copyOf(range.getStart()),
         Bytes.copyOf(range.getEnd()),
@@ -100,6 +124,11 @@ public final class RangeQuery {
   }
 
   private void select(KeyValue record) {
+    if (overflow != null && inKeyOrder && bytes > MAX_BYTES_BEFORE_OVERFLOW) {
+      overflow.accept(record.toProto());
+      overflowed++;
+      return;
+    }
     selected.add(record);
     bytes += size(record);
     while (selected.size() > limit || bytes > maxBytes) {
@@ -117,7 +146,7 @@ public final class RangeQuery {
   }
 
   private boolean isComplete() {
-    return selected.size() == Math.min(matches, limit);
+    return selected.size() + overflowed == Math.min(matches, limit);
   }
 
   private OperationResult result() {

@@ -135,6 +135,7 @@ class EtcdDifferentialIT {
               && !stores.outcomes().containsAll(required))) {
         run.sendBatch();
       }
+      new LargeRequests(stores).run();
     } catch (AssertionError | RuntimeException e) {
       throw new AssertionError(
           "stopped after request %d, with the differences %s"

@@ -61,7 +61,7 @@ public final class Admission {
    */
   public Ticket admit(CallType type, Caller unverified, Consumer<ClientKey> connection) {
     Caller caller = authorizer.authorize(unverified, type.rule(), type.action());
-    var ticket = new Ticket(authorizer, process.requests(), type, caller);
+    var ticket = new Ticket(authorizer, process, type, caller);
     try {
       if (type.rule() == Rule.AUTHENTICATED && !caller.isNode()) {
         connection.accept(caller.host());

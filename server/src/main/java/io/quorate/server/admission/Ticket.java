@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Ticket implements AutoCloseable {
   private final Authorizer authorizer;
-  private final RequestMemoryLimiter memory;
+  private final ProcessResources process;
   private final CallType type;
   private final ClientKey client;
   private volatile Caller caller;
@@ -35,9 +35,9 @@ public final class Ticket implements AutoCloseable {
 
   private @Nullable Object checkedPolicy;
 
-  Ticket(Authorizer authorizer, RequestMemoryLimiter memory, CallType type, Caller caller) {
+  Ticket(Authorizer authorizer, ProcessResources process, CallType type, Caller caller) {
     this.authorizer = authorizer;
-    this.memory = memory;
+    this.process = process;
     this.type = type;
     this.caller = caller;
     this.client =
@@ -79,9 +79,14 @@ public final class Ticket implements AutoCloseable {
     }
   }
 
+  /** Joins the queue for the memory of a large reply. The caller must close the result. */
+  public LargeReplyLimiter.Reservation openLargeReply() {
+    return process.largeReplies().open(client);
+  }
+
   /** Returns an empty reservation in the call's share of the memory. The caller must close it. */
   public RequestMemoryLimiter.Reservation openMemory() {
-    return memory.open(client);
+    return process.requests().open(client);
   }
 
   /**

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param traceParent the trace context from the headers of an HTTP request, or null if it has none
  * @param trace the recorder of the request's phases, or null for an internal request
  * @param canceled returns whether the client has stopped waiting, which ends a read early
+ * @param sink the receiver of a large range, or null if the reply must contain all records
  */
 public record RequestContext(
     Deadline deadline,
@@ -25,10 +26,11 @@ public record RequestContext(
     Duration linger,
     @Nullable TraceContext traceParent,
     @Nullable RequestTrace trace,
-    BooleanSupplier canceled) {
+    BooleanSupplier canceled,
+    @Nullable RecordSink sink) {
   /** Creates a context for a request whose writes are not delayed. */
   public RequestContext(Deadline deadline, Caller caller, RequestMemoryLimiter.Reservation memory) {
-    this(deadline, caller, memory, Duration.ZERO, null, null, () -> false);
+    this(deadline, caller, memory, Duration.ZERO, null, null, () -> false, null);
   }
 
   /** Creates a context for a request whose memory use is not limited. */
@@ -42,28 +44,33 @@ public record RequestContext(
   }
 
   public RequestContext withDeadline(Deadline other) {
-    return new RequestContext(other, caller, memory, linger, traceParent, trace, canceled);
+    return new RequestContext(other, caller, memory, linger, traceParent, trace, canceled, sink);
   }
 
   public RequestContext withCaller(Caller other) {
-    return new RequestContext(deadline, other, memory, linger, traceParent, trace, canceled);
+    return new RequestContext(deadline, other, memory, linger, traceParent, trace, canceled, sink);
   }
 
   public RequestContext withLinger(Duration other) {
-    return new RequestContext(deadline, caller, memory, other, traceParent, trace, canceled);
+    return new RequestContext(deadline, caller, memory, other, traceParent, trace, canceled, sink);
   }
 
   /** Returns a copy of this context with a different parent for the request's spans. */
   public RequestContext withTraceParent(TraceContext other) {
-    return new RequestContext(deadline, caller, memory, linger, other, trace, canceled);
+    return new RequestContext(deadline, caller, memory, linger, other, trace, canceled, sink);
   }
 
   public RequestContext withTrace(@Nullable RequestTrace other) {
-    return new RequestContext(deadline, caller, memory, linger, traceParent, other, canceled);
+    return new RequestContext(deadline, caller, memory, linger, traceParent, other, canceled, sink);
   }
 
   public RequestContext withCancellation(BooleanSupplier other) {
-    return new RequestContext(deadline, caller, memory, linger, traceParent, trace, other);
+    return new RequestContext(deadline, caller, memory, linger, traceParent, trace, other, sink);
+  }
+
+  public RequestContext withSink(RecordSink other) {
+    return new RequestContext(
+        deadline, caller, memory, linger, traceParent, trace, canceled, other);
   }
 
   /** Runs a phase of the request on the calling thread. */

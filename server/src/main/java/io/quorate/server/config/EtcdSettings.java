@@ -1,5 +1,6 @@
 package io.quorate.server.config;
 
+import io.quorate.command.Limits;
 import java.time.Duration;
 
 /** The settings of the etcd-compatible API. */
@@ -23,6 +24,23 @@ public final class EtcdSettings {
           "How long an etcd watch with progress_notify may be idle before it receives the current"
               + " revision. A shorter interval lets such a watch resume on a cluster whose change"
               + " log is trimmed quickly.");
+
+  public static final Setting<Integer> MAX_TXN_OPS =
+      GROUP.constant(
+          "etcd.max_txn_ops",
+          SettingTypes.integer(1, Limits.TRANSACTION_OPERATIONS),
+          128,
+          "The maximum number of comparisons in an etcd transaction, and of operations in each of"
+              + " its branches, like etcd's --max-txn-ops. A transaction has at most 16,384 in"
+              + " all.");
+
+  public static final Setting<Integer> MAX_REQUEST_BYTES =
+      GROUP.constant(
+          "etcd.max_request_bytes",
+          SettingTypes.size(1024, 3 << 20),
+          1536 << 10,
+          "The maximum size of an etcd write, like etcd's --max-request-bytes. Each value is also"
+              + " subject to limits.value_bytes.");
 
   /** The reason that is given whenever the API and another replication mode are combined. */
   public static final String NEEDS_CONSENSUS =

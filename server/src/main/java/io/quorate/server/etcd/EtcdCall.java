@@ -1,5 +1,6 @@
 package io.quorate.server.etcd;
 
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.quorate.etcd.proto.ResponseHeader;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.OperationResult;
@@ -13,11 +14,15 @@ import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.WatchApi.WatchStream;
 import io.quorate.server.rpc.AsyncCalls;
+import io.quorate.server.rpc.ReplyTail;
 import io.quorate.server.rpc.RpcCall;
+import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 final class EtcdCall {
+  /** Limits how long a range keeps its snapshot, including the wait for its turn. */
+  private static final Duration LARGE_READ_TIMEOUT = Duration.ofMinutes(1);
+
   private final RpcCall transport;
   private final KvApi api;
   private final EtcdMember member;
@@ -44,7 +52,31 @@ final class EtcdCall {
   }
 
   CompletableFuture<ReadReply> read(ReadRequest request) {
-    return withContext(context -> api.reads().read(request, context).thenApply(transport::retain));
+    return read(request, UnaryOperator.identity());
+  }
+
+  private CompletableFuture<ReadReply> read(
+      ReadRequest request, UnaryOperator<RequestContext> adjust) {
+    return withContext(
+        context -> api.reads().read(request, adjust.apply(context)).thenApply(transport::retain));
+  }
+
+  /** Reads a range for a unary call, whose response gets the later records as its tail. */
+  CompletableFuture<ReadReply> readLarge(ReadRequest request) {
+    Deadline longest = Deadline.after(LARGE_READ_TIMEOUT);
+    Deadline deadline =
+        longest.orEarlier(Objects.requireNonNullElse(transport.deadline(), longest));
+    var sink = new RangeTail(this);
+    return read(request, context -> context.withDeadline(deadline).withSink(sink));
+  }
+
+  /** See {@link RpcCall#openTail}. */
+  ReplyTail openTail(FieldDescriptor field) {
+    return transport.openTail(field);
+  }
+
+  void discardTail() {
+    transport.discardTail();
   }
 
   /** Returns an empty reservation in the call's share of the memory. The caller must close it. */

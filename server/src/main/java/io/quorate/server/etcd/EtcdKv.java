@@ -26,6 +26,8 @@ import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.Transaction;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.config.EtcdSettings;
+import io.quorate.server.config.NodeConfig;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 import java.util.function.LongUnaryOperator;
@@ -37,13 +39,19 @@ final class EtcdKv {
   private static final ReadOptions SERIALIZABLE =
       ReadOptions.newBuilder().setConsistency(Consistency.EVENTUAL).build();
 
-  private EtcdKv() {}
+  private final KvValidator validator;
 
-  static void register(EtcdRouter router) {
+  EtcdKv(NodeConfig config) {
+    validator =
+        new KvValidator(
+            config.get(EtcdSettings.MAX_TXN_OPS), config.get(EtcdSettings.MAX_REQUEST_BYTES));
+  }
+
+  void register(EtcdRouter router) {
     router.unary("Range", RangeRequest.getDefaultInstance(), EtcdKv::range);
-    router.unary("Put", PutRequest.getDefaultInstance(), EtcdKv::put);
-    router.unary("DeleteRange", DeleteRangeRequest.getDefaultInstance(), EtcdKv::delete);
-    router.unary("Txn", TxnRequest.getDefaultInstance(), EtcdKv::transaction);
+    router.unary("Put", PutRequest.getDefaultInstance(), this::put);
+    router.unary("DeleteRange", DeleteRangeRequest.getDefaultInstance(), this::delete);
+    router.unary("Txn", TxnRequest.getDefaultInstance(), this::transaction);
     router.unary("Compact", CompactionRequest.getDefaultInstance(), EtcdKv::compact);
   }
 
@@ -63,9 +71,9 @@ final class EtcdKv {
       long revision, RangeRequest request, EtcdCall call) {
     Operation get = KvRequests.range(request, revision);
     var read = newRead(request.getSerializable());
-    return call.read(
-            (get.hasGet() ? read.setGet(get.getGet()) : read.setGetRange(get.getGetRange()))
-                .build())
+    var _ = get.hasGet() ? read.setGet(get.getGet()) : read.setGetRange(get.getGetRange());
+    boolean small = get.hasGet() || KvRequests.sortsAfterLimit(request);
+    return (small ? call.read(read.build()) : call.readLarge(read.build()))
         .exceptionallyCompose(EtcdKv::adviseOnSize)
         .thenApply(reply ->
             KvResponses.range(request, reply.getGet(), reply.getGetRange())
@@ -73,9 +81,9 @@ final class EtcdKv {
                 .build());
   }
 
-  private static CompletableFuture<PutResponse> put(PutRequest request, EtcdCall call) {
+  private CompletableFuture<PutResponse> put(PutRequest request, EtcdCall call) {
     KvValidator.check(request);
-    KvValidator.checkWriteSize(request);
+    validator.checkWriteSize(request);
     CompletableFuture<OperationResult> write = call.write(KvRequests.put(request));
     if (request.getIgnoreValue() && request.getLease() != 0) {
       write = write.exceptionallyCompose(failure -> preferLeaseError(failure, request, call));
@@ -97,10 +105,9 @@ final class EtcdKv {
         });
   }
 
-  private static CompletableFuture<DeleteRangeResponse> delete(
-      DeleteRangeRequest request, EtcdCall call) {
+  private CompletableFuture<DeleteRangeResponse> delete(DeleteRangeRequest request, EtcdCall call) {
     KvValidator.checkKey(request.getKey());
-    KvValidator.checkWriteSize(request);
+    validator.checkWriteSize(request);
     return call.write(KvRequests.delete(request))
         .exceptionallyCompose(EtcdKv::adviseOnSize)
         .thenApply(result -> KvResponses.delete(result).setHeader(call.header(result)).build());
@@ -118,8 +125,8 @@ final class EtcdKv {
     return CompletableFuture.failedFuture(failure);
   }
 
-  private static CompletableFuture<TxnResponse> transaction(TxnRequest txn, EtcdCall call) {
-    KvValidator.check(txn);
+  private CompletableFuture<TxnResponse> transaction(TxnRequest txn, EtcdCall call) {
+    validator.check(txn);
     boolean readsPast = revisions(txn).anyMatch(revision -> revision != 0);
     if (leaves(txn).allMatch(RequestOp::hasRequestRange)) {
       return readsPast
@@ -128,7 +135,7 @@ final class EtcdKv {
                   history -> readPast(txn, floor(history), history.getHeader().getRevision(), call))
           : read(txn, _ -> 0, call).thenApply(reply -> response(txn, reply, _ -> {}, call));
     }
-    KvValidator.checkWriteSize(txn);
+    validator.checkWriteSize(txn);
     if (readsPast) {
       throw EtcdError.unsupported(
           "a transaction that writes cannot read at a revision; send that range separately, or use"

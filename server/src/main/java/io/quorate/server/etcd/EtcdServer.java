@@ -77,7 +77,7 @@ public final class EtcdServer {
     this.admission = admission;
     this.errors = errors;
     this.unavailableReason = unavailableReason;
-    EtcdKv.register(router);
+    new EtcdKv(config).register(router);
     EtcdLeases.register(router);
     WatchMultiplexer.register(router, config.get(EtcdSettings.PROGRESS_NOTIFY_INTERVAL));
     new EtcdLocks(config.lockWaitLimits()).register(router);

@@ -1,33 +1,32 @@
 package io.quorate.server.etcd;
 
 import com.google.common.collect.Iterables;
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
 import com.google.common.collect.Sets;
+import com.google.common.collect.TreeRangeSet;
 import com.google.common.primitives.Ints;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import io.quorate.command.Bytes;
 import io.quorate.command.Limits;
 import io.quorate.etcd.proto.DeleteRangeRequest;
 import io.quorate.etcd.proto.PutRequest;
 import io.quorate.etcd.proto.RequestOp;
 import io.quorate.etcd.proto.TxnRequest;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
 /** Rejects the requests that etcd rejects without reading any data, in the same order. */
-final class KvValidator {
-  /** The default of etcd's {@code --max-txn-ops}. */
-  private static final int MAX_OPERATIONS = 128;
-
-  private KvValidator() {}
+record KvValidator(int maxOperations, int maxRequestBytes) {
 
   static void checkKey(ByteString key) {
     require(!key.isEmpty(), EtcdError.EMPTY_KEY);
   }
 
-  static void checkWriteSize(Message request) {
-    require(request.getSerializedSize() <= Limits.VALUE_BYTES, EtcdError.REQUEST_TOO_LARGE);
+  void checkWriteSize(Message request) {
+    require(request.getSerializedSize() <= maxRequestBytes, EtcdError.REQUEST_TOO_LARGE);
   }
 
   static void check(PutRequest put) {
@@ -36,11 +35,9 @@ final class KvValidator {
     require(!put.getIgnoreLease() || put.getLease() == 0, EtcdError.LEASE_PROVIDED);
   }
 
-  static void check(TxnRequest txn) {
-    if (checkSteps(txn, MAX_OPERATIONS) > Limits.TRANSACTION_OPERATIONS) {
-      // This also bounds the time to find duplicates, which is quadratic.
-      throw EtcdError.TOO_MANY_OPS.exception();
-    }
+  void check(TxnRequest txn) {
+    require(
+        checkSteps(txn, maxOperations) <= Limits.TRANSACTION_OPERATIONS, EtcdError.TOO_MANY_OPS);
     new WriteSet().addBranch(txn.getSuccessList());
     new WriteSet().addBranch(txn.getFailureList());
   }
@@ -76,12 +73,12 @@ final class KvValidator {
    */
   private static final class WriteSet {
     private final Set<ByteString> puts = new HashSet<>();
-    private final List<DeleteRangeRequest> deletes = new ArrayList<>();
+    private final RangeSet<Bytes> deletes = TreeRangeSet.create();
 
     void addBranch(List<RequestOp> steps) {
       steps.stream()
           .filter(RequestOp::hasRequestDeleteRange)
-          .forEach(step -> deletes.add(step.getRequestDeleteRange()));
+          .forEach(step -> addDelete(step.getRequestDeleteRange()));
       steps.stream()
           .filter(RequestOp::hasRequestTxn)
           .forEach(step -> addNested(step.getRequestTxn()));
@@ -101,16 +98,16 @@ final class KvValidator {
     }
 
     private void addPut(ByteString key) {
-      require(
-          puts.add(key) && deletes.stream().noneMatch(delete -> covers(delete, key)),
-          EtcdError.DUPLICATE_KEY);
+      require(puts.add(key) && !deletes.contains(Bytes.copyOf(key)), EtcdError.DUPLICATE_KEY);
     }
 
-    private static boolean covers(DeleteRangeRequest delete, ByteString key) {
-      return delete.getRangeEnd().isEmpty()
-          ? key.equals(delete.getKey())
-          : KvRequests.ORDER.compare(delete.getKey(), key) <= 0
-              && KvRequests.ORDER.compare(key, delete.getRangeEnd()) < 0;
+    private void addDelete(DeleteRangeRequest delete) {
+      Bytes start = Bytes.copyOf(delete.getKey());
+      Bytes end =
+          delete.getRangeEnd().isEmpty() ? start.successor() : Bytes.copyOf(delete.getRangeEnd());
+      if (start.compareTo(end) < 0) {
+        deletes.add(Range.closedOpen(start, end));
+      }
     }
   }
 }

@@ -12,6 +12,7 @@ import io.quorate.proto.v1.WatchRequest;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.LimitExceededException;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.WatchApi;
 import io.quorate.server.rpc.RpcException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -96,6 +97,11 @@ final class WatchMessages {
     return event.build();
   }
 
+  static long heapBytes(WatchResponse response) {
+    return response.getSerializedSize()
+        + (long) response.getEventsCount() * WatchApi.EVENT_OVERHEAD_BYTES;
+  }
+
   /** Splits a response into parts below {@link #FRAGMENT_BYTES}, or of one event. */
   static List<WatchResponse> fragments(WatchResponse response) {
     var parts = new ArrayList<WatchResponse>();
@@ -112,7 +118,7 @@ final class WatchMessages {
       fragment.addEvents(event);
       bytes += size;
     }
-    parts.add(fragment.setFragment(false).build());
+    parts.add(fragment.setFragment(response.getFragment()).build());
     return parts;
   }
 

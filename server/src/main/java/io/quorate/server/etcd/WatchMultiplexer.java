@@ -16,7 +16,6 @@ import io.quorate.proto.v1.History;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
-import io.quorate.server.api.WatchApi;
 import io.quorate.server.api.WatchApi.WatchStream;
 import io.quorate.server.rpc.RpcStream;
 import java.time.Duration;
@@ -48,6 +47,10 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
   private static final ReadRequest HISTORY =
       ReadRequest.newBuilder().setHistory(Empty.getDefaultInstance()).build();
 
+  private static final String TOO_LARGE =
+      "quorate: the events of revision %d do not fit in this node's memory; watch with fragments,"
+          + " or raise memory.budget";
+
   /** A connection may exceed its send budget by one response, so a larger one reserves memory. */
   private static final int UNRESERVED_BYTES = 4 << 20;
 
@@ -70,6 +73,7 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
   private final Queue<EtcdWatch> round = new ArrayDeque<>();
   private final Set<EtcdWatch> awaitingMemory = new HashSet<>();
   private boolean inRound;
+  private @Nullable LargeRevision large;
 
   // The results of the latest read, which precedes each request.
   private long revision;
@@ -104,7 +108,8 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
           case PROGRESS_REQUEST -> afterRefresh(() -> progress.request(revision));
           case REQUESTUNION_NOT_SET -> CompletableFuture.completedFuture(null);
         };
-    return lastRequest;
+    // Responses would pile up behind a large revision.
+    return large == null ? lastRequest : CompletableFuture.allOf(lastRequest, large.ended);
   }
 
   /**
@@ -247,8 +252,17 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
     long oldest = Math.max(history.getOldestRevision(), history.getCompactRevision());
     // The revisions that a restore has discarded can be newer than the oldest retained one.
     long available = oldest > missing ? oldest : revision;
+    compacted(id, available, "");
+  }
+
+  private void compacted(long id, long available, String reason) {
     compactedIds.add(id);
-    responses.add(response(id, 0).setCanceled(true).setCompactRevision(available).build());
+    responses.add(
+        response(id, 0)
+            .setCanceled(true)
+            .setCompactRevision(available)
+            .setCancelReason(reason)
+            .build());
   }
 
   private boolean remove(long id) {
@@ -284,7 +298,14 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
       round.addAll(ready);
       inRound = true;
     }
-    while (responses.isEmpty()) {
+    while (large != null || responses.isEmpty()) {
+      if (large != null) {
+        WatchResponse response = pollLarge(large, maxBytes);
+        if (response != null || large != null) {
+          return response;
+        }
+        continue;
+      }
       responseMemory.resize(0);
       OptionalLong reached = progress.poll();
       if (reached.isPresent()) {
@@ -311,7 +332,10 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
     try {
       var page =
           maxBytes == Integer.MAX_VALUE ? watch.stream.poll() : watch.stream.pollRecent(maxBytes);
-      if (page != null) {
+      if (page != null && LargeRevision.endsWithinRevision(page)) {
+        watch.stream.putBack();
+        large = new LargeRevision(watch, page.getEvents(0).getRevision(), call, responseMemory);
+      } else if (page != null) {
         ready.add(watch);
         WatchResponse.Builder response = watch.translate(page);
         if (response != null) {
@@ -326,11 +350,43 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
     }
   }
 
+  private @Nullable WatchResponse pollLarge(LargeRevision current, int maxBytes) {
+    EtcdWatch watch = current.watch;
+    ready.remove(watch);
+    WatchResponse response = null;
+    try {
+      if (!watch.isClosed()) {
+        response = current.poll(maxBytes);
+        if (!current.isComplete()) {
+          return response;
+        }
+        progress.advanced(watch);
+        wake(watch);
+      }
+    } catch (RequestException e) {
+      if (current.hasSentFragment()) {
+        // The client would append other responses to the fragments.
+        throw resumable(e);
+      } else if (EtcdError.hasCode(e, ErrorCode.RESULT_TOO_LARGE)) {
+        remove(watch.id);
+        compacted(watch.id, current.revision + 1, TOO_LARGE.formatted(current.revision));
+      } else {
+        failed(watch, e);
+      }
+    }
+    if (response == null) {
+      call.discardTail();
+    }
+    large = null;
+    current.ended.complete(null);
+    return response;
+  }
+
   private void send(WatchResponse response, boolean inFragments) {
     int bytes = response.getSerializedSize();
     boolean splits = inFragments && bytes >= WatchMessages.FRAGMENT_BYTES;
     if (splits || bytes > UNRESERVED_BYTES) {
-      responseMemory.grow(bytes + (long) response.getEventsCount() * WatchApi.EVENT_OVERHEAD_BYTES);
+      responseMemory.grow(WatchMessages.heapBytes(response));
     }
     responses.addAll(splits ? WatchMessages.fragments(response) : List.of(response));
   }
@@ -376,6 +432,9 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
   @Override
   public void close() {
     closed = true;
+    if (large != null) {
+      large.ended.complete(null);
+    }
     watches.values().forEach(EtcdWatch::close);
     watches.clear();
     responseMemory.close();

@@ -1,7 +1,10 @@
 package io.quorate.server.grpc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.grpc.Attributes;
+import io.grpc.ServerCall;
 import io.grpc.netty.shaded.io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.shaded.io.grpc.netty.ProtocolNegotiationEvent;
@@ -23,6 +26,7 @@ import io.quorate.server.security.TransportSecurity;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.Set;
@@ -42,6 +46,8 @@ import org.jspecify.annotations.Nullable;
 final class ConnectionLimiter implements ProtocolNegotiator {
   /** The idle connections that may exceed the limit, so that new ones have time to start a call. */
   private static final int SPARE_CONNECTIONS = 64;
+
+  private static final Attributes.Key<Runnable> CLOSER = Attributes.Key.create("closer");
 
   private final ProtocolNegotiator plaintext = InternalProtocolNegotiators.serverPlaintext();
   private final FileDescriptorBudget files;
@@ -92,6 +98,11 @@ final class ConnectionLimiter implements ProtocolNegotiator {
       connections = List.copyOf(open);
     }
     connections.forEach(Runnable::run);
+  }
+
+  /** Returns the action that closes the socket of a call on etcd's port. */
+  static Runnable closerOf(ServerCall<?, ?> call) {
+    return Objects.requireNonNullElse(call.getAttributes().get(CLOSER), () -> {});
   }
 
   @Override
@@ -195,7 +206,11 @@ final class ConnectionLimiter implements ProtocolNegotiator {
     private void start(ChannelHandlerContext context, ProtocolNegotiator protocol) {
       context.pipeline().addAfter(context.name(), null, protocol.newHandler(grpc));
       if (negotiation != null) {
-        context.fireUserEventTriggered(negotiation);
+        var event = (ProtocolNegotiationEvent) negotiation;
+        var attributes = InternalProtocolNegotiationEvent.getAttributes(event).toBuilder();
+        context.fireUserEventTriggered(
+            InternalProtocolNegotiationEvent.withAttributes(
+                event, attributes.set(CLOSER, close).build()));
       }
     }
 

@@ -1,6 +1,7 @@
 package io.quorate.server.grpc;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.grpc.Context;
 import io.grpc.Grpc;
@@ -10,7 +11,6 @@ import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
-import io.grpc.protobuf.ProtoUtils;
 import io.quorate.server.admission.Ticket;
 import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.Deadline;
@@ -19,11 +19,14 @@ import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.rpc.CallerInterceptor;
 import io.quorate.server.rpc.GrpcErrorMapper;
+import io.quorate.server.rpc.ReplyTail;
 import io.quorate.server.rpc.RpcCall;
 import io.quorate.server.rpc.RpcException;
 import io.quorate.server.rpc.RpcMethod;
 import io.quorate.server.rpc.RpcStream;
+import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -45,7 +48,7 @@ final class GrpcRpcCall extends RpcCall {
    */
   private static final int SMALL_RESPONSE_BYTES = 8 << 10;
 
-  private final ServerCall<ByteString, Message> call;
+  private final ServerCall<ByteString, Object> call;
   private final Metadata headers;
   private final Context context = Context.current();
   private final @Nullable SendBudget budget;
@@ -54,6 +57,10 @@ final class GrpcRpcCall extends RpcCall {
   private RequestMemoryLimiter.@Nullable Reservation replyMemory;
 
   private CompletableFuture<?> sent = CompletableFuture.completedFuture(null);
+
+  /** The tail of the last response, until that has left gRPC's buffers. */
+  private @Nullable ReplyTail unsentTail;
+
   private @Nullable ByteString request;
   private boolean requested;
   private boolean halfClosed;
@@ -61,18 +68,16 @@ final class GrpcRpcCall extends RpcCall {
   private boolean closed;
   private long unsentBytes;
 
-  private GrpcRpcCall(RpcMethod method, ServerCall<ByteString, Message> call, Metadata headers) {
+  private GrpcRpcCall(RpcMethod method, ServerCall<ByteString, Object> call, Metadata headers) {
     super(method, CallerInterceptor.caller(), AsyncCalls.eventLoop());
     this.call = call;
     this.headers = headers;
     this.budget = method.isStreaming() ? ConnectionSlots.budgetOf(call) : null;
   }
 
-  static ServerMethodDefinition<ByteString, Message> bind(String name, RpcMethod method) {
+  static ServerMethodDefinition<ByteString, Object> bind(String name, RpcMethod method) {
     return ServerMethodDefinition.create(
-        // A marshaller needs its prototype only to parse, and so can send any message.
-        MethodDescriptor.newBuilder(
-                RequestDecoder.ENCODED, ProtoUtils.marshaller(method.prototype()))
+        MethodDescriptor.newBuilder(RequestDecoder.ENCODED, ResponseMarshaller.INSTANCE)
             .setFullMethodName(name)
             .setType(
                 method.isStreaming()
@@ -85,14 +90,16 @@ final class GrpcRpcCall extends RpcCall {
 
   /** Binds a method of the native API, whose calls {@link AuthorizationInterceptor} admits. */
   @SuppressWarnings("unchecked") // Requests and responses have the types of the descriptor.
-  static <Q extends Message> ServerMethodDefinition<ByteString, Message> bindNative(
+  static <Q extends Message> ServerMethodDefinition<ByteString, Object> bindNative(
       MethodDescriptor<Q, ? extends Message> descriptor,
       int maxRequestBytes,
       GrpcErrorMapper errors,
       Function<RpcCall, RpcStream<Q, ? extends Message>> service) {
     var requests = (PrototypeMarshaller<Q>) descriptor.getRequestMarshaller();
     Q prototype = Objects.requireNonNull(requests.getMessagePrototype());
-    var responses = (MethodDescriptor.Marshaller<Message>) descriptor.getResponseMarshaller();
+    var responses =
+        (MethodDescriptor.Marshaller<Object>)
+            (MethodDescriptor.Marshaller<?>) descriptor.getResponseMarshaller();
     Consumer<RpcCall> open =
         call -> {
           var stream = service.apply(call);
@@ -159,6 +166,10 @@ final class GrpcRpcCall extends RpcCall {
       budget.add(-unsentBytes);
       unsentBytes = 0;
     }
+    if (unsentTail != null && sent.isDone() && (closed || (budget != null && call.isReady()))) {
+      unsentTail.close();
+      unsentTail = null;
+    }
     super.step();
     if (closed && replyMemory != null) {
       var memory = replyMemory;
@@ -211,18 +222,44 @@ final class GrpcRpcCall extends RpcCall {
 
   @Override
   protected int sendableBytes() {
-    if (budget != null && !call.isReady()) {
+    if (budget != null && (unsentTail != null || !call.isReady())) {
       return 0;
     }
     return budget == null || budget.admit(task) ? Integer.MAX_VALUE : SMALL_RESPONSE_BYTES;
   }
 
   @Override
-  protected void send(Message response) {
+  protected List<ByteBuffer> encode(FieldDescriptor field, Message element) {
+    return List.of(ResponseMarshaller.encode(field, element));
+  }
+
+  private void sendHeaders() {
     if (!responded) {
       responded = true;
       call.sendHeaders(new Metadata());
     }
+  }
+
+  @Override
+  protected void send(Message response, ReplyTail rest) {
+    unsentTail = rest;
+    sendHeaders();
+    var encoded = ResponseMarshaller.concat(response, rest, ConnectionLimiter.closerOf(call));
+    sent = CompletableFuture.runAsync(() -> call.sendMessage(encoded), AsyncCalls.SCANS);
+    AsyncCalls.whenDone(sent, (_, failure) -> wakeOrFail(failure));
+  }
+
+  private void wakeOrFail(@Nullable Throwable failure) {
+    if (failure == null) {
+      wake();
+    } else {
+      fail(failure);
+    }
+  }
+
+  @Override
+  protected void send(Message response) {
+    sendHeaders();
     if (budget == null) {
       replyMemory = ticket().openMemory();
       replyMemory.resize(response.getSerializedSize());

@@ -1,6 +1,8 @@
 package io.quorate.server.http;
 
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpVersion;
 import org.eclipse.jetty.io.Content;
@@ -47,22 +49,49 @@ final class ChunkWriter implements Content.Sink {
     return writer;
   }
 
+  /** Writes several buffers as one chunk, to a sink that {@link #of} has returned. */
+  static void write(Content.Sink sink, List<ByteBuffer> parts, Callback callback) {
+    if (sink instanceof ChunkWriter writer) {
+      writer.write(parts, callback);
+    } else {
+      sink.write(
+          false,
+          parts.getFirst(),
+          parts.size() == 1
+              ? callback
+              : Callback.from(
+                  () -> write(sink, parts.subList(1, parts.size()), callback), callback::failed));
+    }
+  }
+
   @Override
   public void write(boolean last, ByteBuffer content, Callback callback) {
-    if (!response.isCommitted()) {
-      response.write(
-          false,
-          BufferUtil.EMPTY_BUFFER,
-          Callback.from(() -> write(last, content, callback), callback::failed));
-    } else if (last || !content.hasRemaining()) {
-      response.write(last, content, callback);
+    if (!last && content.hasRemaining()) {
+      write(List.of(content), callback);
     } else {
-      writing = true;
-      client.write(
-          Callback.from(() -> writing = false, callback),
-          BufferUtil.toBuffer(Integer.toHexString(content.remaining()) + "\r\n"),
-          content,
-          BufferUtil.toBuffer("\r\n"));
+      afterHeaders(() -> response.write(last, content, callback), callback);
+    }
+  }
+
+  private void write(List<ByteBuffer> parts, Callback callback) {
+    var chunk = new ArrayList<>(parts);
+    long size = parts.stream().mapToLong(ByteBuffer::remaining).sum();
+    chunk.addFirst(BufferUtil.toBuffer(Long.toHexString(size) + "\r\n"));
+    chunk.addLast(BufferUtil.toBuffer("\r\n"));
+    afterHeaders(
+        () -> {
+          writing = true;
+          client.write(
+              Callback.from(() -> writing = false, callback), chunk.toArray(ByteBuffer[]::new));
+        },
+        callback);
+  }
+
+  private void afterHeaders(Runnable write, Callback callback) {
+    if (response.isCommitted()) {
+      write.run();
+    } else {
+      response.write(false, BufferUtil.EMPTY_BUFFER, Callback.from(write, callback::failed));
     }
   }
 }

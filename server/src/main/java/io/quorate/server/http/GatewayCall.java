@@ -2,6 +2,7 @@ package io.quorate.server.http;
 
 import com.google.common.collect.ImmutableMap;
 import com.google.common.util.concurrent.MoreExecutors;
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.rpc.Code;
 import io.quorate.server.api.ClientKey;
@@ -14,11 +15,15 @@ import io.quorate.server.http.route.DisconnectMonitor;
 import io.quorate.server.http.route.HttpConnectionLimit;
 import io.quorate.server.http.route.HttpException;
 import io.quorate.server.rpc.AsyncCalls;
+import io.quorate.server.rpc.ReplyTail;
 import io.quorate.server.rpc.RpcCall;
 import io.quorate.server.rpc.RpcException;
 import io.quorate.server.rpc.RpcMethod;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -56,6 +61,7 @@ final class GatewayCall extends RpcCall {
   private long requestBytes;
   private Content.@Nullable Sink stream;
   private volatile boolean inputDiscarded;
+  private volatile @Nullable ReplyTail unsentTail;
 
   GatewayCall(
       RpcMethod method,
@@ -83,6 +89,7 @@ final class GatewayCall extends RpcCall {
   }
 
   void open() {
+    Request.addCompletionListener(request, _ -> closeTail());
     executor().execute(() -> method.open().accept(this));
   }
 
@@ -146,7 +153,7 @@ final class GatewayCall extends RpcCall {
             method.isStreaming()
                 ? HttpConnectionLimit.LongRequest.WATCH
                 : HttpConnectionLimit.LongRequest.LOCK_WAIT);
-    EndPoint client = request.getConnectionMetaData().getConnection().getEndPoint();
+    EndPoint client = client();
     Request.addCompletionListener(
         request,
         _ -> {
@@ -193,7 +200,46 @@ final class GatewayCall extends RpcCall {
       reply = HttpReply.of(200, GatewayJson.toTree(message), reserve);
       return;
     }
-    ByteBuffer chunk = line(Map.of("result", GatewayJson.toTree(message)), reserve);
+    writeChunk(List.of(line(Map.of("result", GatewayJson.toTree(message)), reserve)));
+  }
+
+  @Override
+  protected List<ByteBuffer> encode(FieldDescriptor field, Message element) {
+    var parts = new ArrayList<>(List.of(StandardCharsets.US_ASCII.encode(",")));
+    parts.addAll(ApiJson.chunks(GatewayJson.toTree(element), _ -> {}));
+    return parts;
+  }
+
+  @Override
+  protected void send(Message message, ReplyTail rest) {
+    unsentTail = rest;
+    // The field comes last, so that the tail belongs just before the closing brackets.
+    var fields = new LinkedHashMap<Object, Object>((Map<?, ?>) GatewayJson.toTree(message));
+    fields.putLast(rest.field().getName(), fields.get(rest.field().getName()));
+    ByteBuffer head = line(method.isStreaming() ? Map.of("result", fields) : fields, _ -> {});
+    int end = head.limit() - (method.isStreaming() ? "]}}\n" : "]}\n").length();
+    var parts = new ArrayList<>(List.of(head.slice(0, end)));
+    parts.addAll(rest.beginSending(client()::close));
+    parts.add(head.position(end).slice());
+    if (method.isStreaming()) {
+      writeChunk(parts);
+    } else {
+      reply = new HttpReply(200, Map.of(), "application/json", parts, null);
+    }
+  }
+
+  private EndPoint client() {
+    return request.getConnectionMetaData().getConnection().getEndPoint();
+  }
+
+  private void closeTail() {
+    ReplyTail sent = unsentTail;
+    if (sent != null) {
+      sent.close();
+    }
+  }
+
+  private void writeChunk(List<ByteBuffer> chunk) {
     if (stream == null) {
       stream = ChunkWriter.of(response);
       HttpReply.UNBUFFERED.forEach(response.getHeaders()::put);
@@ -201,7 +247,7 @@ final class GatewayCall extends RpcCall {
     }
     var done = new Callback.Completable();
     written = done;
-    stream.write(false, chunk, done);
+    ChunkWriter.write(stream, chunk, Callback.from(this::closeTail, done));
     AsyncCalls.whenDone(
         written,
         (_, failure) -> {

@@ -1,5 +1,6 @@
 package io.quorate.server.rpc;
 
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.rpc.Code;
 import io.quorate.server.admission.Admission;
@@ -13,10 +14,13 @@ import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.concurrent.CoalescingSerialTask;
+import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +45,9 @@ public abstract class RpcCall {
   private final Caller sender;
   private volatile @Nullable Throwable failure;
   private volatile boolean receiving;
+
+  /** The tail of the next response, until the transport takes it over. */
+  private final AtomicReference<@Nullable ReplyTail> tail = new AtomicReference<>();
 
   // Only the executor accesses these fields.
   private Function<Throwable, RpcException> errors = RpcException.class::cast;
@@ -89,6 +96,12 @@ public abstract class RpcCall {
 
   protected abstract void send(Message response);
 
+  /** Sends a large response, and closes its tail once the client has accepted it or has left. */
+  protected abstract void send(Message response, ReplyTail rest);
+
+  /** Encodes an element of a repeated field, so that it can follow the earlier ones. */
+  protected abstract List<ByteBuffer> encode(FieldDescriptor field, Message element);
+
   /** Ends the call, successfully if the error is null. Runs once, even if the client has left. */
   protected abstract void finish(@Nullable RpcException error);
 
@@ -118,7 +131,12 @@ public abstract class RpcCall {
       if (response == null) {
         break;
       }
-      send(response);
+      ReplyTail rest = tail.getAndSet(null);
+      if (rest == null) {
+        send(response);
+      } else {
+        send(response, rest);
+      }
     }
     if (service.isFinished()) {
       return true;
@@ -199,6 +217,7 @@ public abstract class RpcCall {
       try {
         finish(cause == null ? null : toError(cause));
       } finally {
+        discardTail();
         if (stream != null) {
           stream.close();
         }
@@ -247,6 +266,24 @@ public abstract class RpcCall {
             caller(),
             Objects.requireNonNull(requestMemory))
         .withCancellation(ended::isDone);
+  }
+
+  /** Starts the tail of the next response that the service returns. */
+  public final ReplyTail openTail(FieldDescriptor field) {
+    var opened = new ReplyTail(field, element -> encode(field, element), ticket().openLargeReply());
+    tail.set(opened);
+    if (ended.isDone()) {
+      discardTail();
+    }
+    return opened;
+  }
+
+  /** Closes the result of {@link #openTail}, unless it has been sent. */
+  public final void discardTail() {
+    ReplyTail unused = tail.getAndSet(null);
+    if (unused != null) {
+      unused.close();
+    }
   }
 
   /** Keeps a large result counted until the transport has taken over a unary call's reply. */

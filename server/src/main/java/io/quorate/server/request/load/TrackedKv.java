@@ -14,6 +14,7 @@ import io.quorate.server.api.Caller;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.ReadApi;
+import io.quorate.server.api.RecordSink;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestTrace;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,7 +72,9 @@ record TrackedKv(KvApi api, LoadTracker tracker) implements WriteApi, ReadApi, W
       return reply.whenComplete(
           (_, _) -> tracker.add(batch.client, List.of(), timer.cost(0, 0), tracker.now()));
     }
-    return batch.track(request, request.getKindCase(), timer, reply);
+    RecordSink sink = context.sink();
+    return batch.track(
+        request, request.getKindCase(), timer, reply, sink == null ? () -> 0 : sink::bytes);
   }
 
   @Override
@@ -157,10 +161,19 @@ record TrackedKv(KvApi api, LoadTracker tracker) implements WriteApi, ReadApi, W
 
     <R extends Message> CompletableFuture<R> track(
         Message request, Enum<?> operation, RequestTimer timer, CompletableFuture<R> result) {
+      return track(request, operation, timer, result, () -> 0);
+    }
+
+    <R extends Message> CompletableFuture<R> track(
+        Message request,
+        Enum<?> operation,
+        RequestTimer timer,
+        CompletableFuture<R> result,
+        LongSupplier furtherBytes) {
       return result.whenComplete((reply, failure) -> {
         long now = tracker.now();
         long bytes = request.getSerializedSize() + (reply == null ? 0L : reply.getSerializedSize());
-        Cost cost = forwarded ? timer.cost(0, 0) : timer.cost(1, bytes);
+        Cost cost = forwarded ? timer.cost(0, 0) : timer.cost(1, bytes + furtherBytes.getAsLong());
         List<Target> targets =
             request instanceof WriteRequest write
                 ? Target.allOf(write.getOperation())

@@ -48,7 +48,7 @@ interface ReadQuery {
    */
   static ReadQuery of(ReadRequest request, RequestContext call) {
     return switch (request.getKindCase()) {
-      case GET -> OperationQuery.of(Operation.newBuilder().setGet(request.getGet()));
+      case GET -> OperationQuery.of(Operation.newBuilder().setGet(request.getGet()), null);
       case MULTI_GET -> {
         if (request.getMultiGet().getKeysCount() > MAX_KEYS) {
           throw RequestException.tooLarge(
@@ -62,9 +62,9 @@ interface ReadQuery {
             call.memory());
       }
       case GET_RANGE ->
-          OperationQuery.of(Operation.newBuilder().setGetRange(request.getGetRange()));
+          OperationQuery.of(Operation.newBuilder().setGetRange(request.getGetRange()), call.sink());
       case TRANSACTION ->
-          OperationQuery.of(Operation.newBuilder().setTransaction(request.getTransaction()));
+          OperationQuery.of(Operation.newBuilder().setTransaction(request.getTransaction()), null);
       case LEASE_GET -> new SingleLease(request.getLeaseGet(), requester(call));
       case LIST_LOCKS -> new LockListQuery(request.getListLocks(), requester(call));
       case USAGE -> new UsageQuery(request.getUsage(), call);

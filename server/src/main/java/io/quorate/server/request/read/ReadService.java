@@ -387,7 +387,9 @@ public final class ReadService implements ReadApi, AutoCloseable {
 
   private CompletableFuture<ReadCondition> awaitBarrier(
       ReadOptions options, RequestContext call, boolean strict) {
-    Deadline deadline = call.deadline().atMost(MAX_BARRIER_WAIT);
+    // A large range may wait long for memory, but its client must learn soon of a missing leader.
+    Deadline deadline =
+        call.deadline().atMost(call.sink() == null ? MAX_BARRIER_WAIT : Deadline.DEFAULT);
     RequestTrace trace = call.trace();
     if (trace == null) {
       return barrier.await(options, deadline, strict);
