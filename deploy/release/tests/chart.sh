@@ -53,7 +53,7 @@ END
 await kubectl get servicemonitors
 for values in \
   tls.enabled=false,podAntiAffinity=preferred,serviceMonitor.enabled=true \
-  tls.secretName=tls,config.tls.client_cert_auth=true \
+  tls.secretName=tls,config.tls.client_cert_auth=true,config.etcd.enabled=true \
   tls.secretName=tls,replicas=5,serviceMonitor.enabled=true,serviceMonitor.clientSecretName=prometheus,serviceMonitor.labels.release=a \
   'tls.secretName=tls,restore.name=a,restore.repository=s3://bucket/a,restore.options={--detached},backup.credentialsSecret=s3' \
   tls.secretName=tls,backup.repository=s3://bucket/a,backup.credentialsSecret=s3,persistence.storageClassName=fast,priorityClassName=high \

@@ -89,6 +89,10 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{ if eq (get (include "quorate.config" . | fromYaml) "tls.client_cert_auth" | toString) "true" }}true{{ end }}
 {{- end -}}
 
+{{- define "quorate.etcd" -}}
+{{ if eq (get (include "quorate.config" . | fromYaml) "etcd.enabled" | toString) "true" }}true{{ end }}
+{{- end -}}
+
 {{- define "quorate.caFile" -}}
 {{ ternary "ca.crt" "ca.pem" .Values.tls.wildcard }}
 {{- end -}}

@@ -14,6 +14,9 @@ spec:
     - {name: grpc, port: 7400, targetPort: grpc}
     - {name: raft, port: 7401, targetPort: raft}
     - {name: http, port: 7402, targetPort: http}
+    {{- if include "quorate.etcd" . }}
+    - {name: etcd, port: 2379, targetPort: etcd}
+    {{- end }}
 ---
 # Routes clients to the nodes that are ready.
 apiVersion: v1
@@ -26,3 +29,6 @@ spec:
   ports:
     - {name: grpc, port: 7400, targetPort: grpc}
     - {name: http, port: 7402, targetPort: http}
+    {{- if include "quorate.etcd" . }}
+    - {name: etcd, port: 2379, targetPort: etcd}
+    {{- end }}

@@ -88,6 +88,9 @@ spec:
             - {name: grpc, containerPort: 7400}
             - {name: raft, containerPort: 7401}
             - {name: http, containerPort: 7402}
+            {{- if include "quorate.etcd" . }}
+            - {name: etcd, containerPort: 2379}
+            {{- end }}
           startupProbe:
             {{ $live }}
             periodSeconds: 5

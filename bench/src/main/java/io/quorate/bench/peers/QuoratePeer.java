@@ -91,7 +91,7 @@ public final class QuoratePeer implements Peer {
 
   /** An etcd client uses the given nodes, whereas Quorate's client finds the leader. */
   private ClientPool clients(BenchmarkCase row, Stream<ClusterNode> nodes) {
-    if (etcdClient != null) return etcdClient.apply(nodes.map(ClusterNode::address).toList());
+    if (etcdClient != null) return etcdClient.apply(nodes.map(ClusterNode::etcd).toList());
     var options =
         switch (row.work()) {
           case PUT, GET -> "";

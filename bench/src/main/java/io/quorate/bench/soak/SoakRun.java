@@ -191,7 +191,7 @@ public final class SoakRun {
   private List<SoakWorkload> workloads(QuorateClient client, QuorateClient mirror) {
     var admin = cluster.security().certificates().read(CertificateDirectory.ADMIN);
     return List.of(
-        new EtcdWorkload(cluster.connect(measured, admin), latencies),
+        new EtcdWorkload(cluster.connect(measured.etcd(), admin), latencies),
         new OverwriteWorkload(client.kv(), latencies, random.split()),
         new DocumentWorkload(client.collection("articles"), latencies, random.split()),
         new CollectionWorkload(client, 10, latencies, random.split()),

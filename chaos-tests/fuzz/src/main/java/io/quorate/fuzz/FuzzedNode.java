@@ -26,6 +26,7 @@ import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.Setting;
 import io.quorate.server.node.Node;
 import io.quorate.tls.TrustAnchors;
 import java.io.IOException;
@@ -74,6 +75,7 @@ final class FuzzedNode {
   private final AtomicReference<@Nullable AssertionError> failure = new AtomicReference<>();
   private final Multiset<String> results = TreeMultiset.create();
   private final Map<Role, ManagedChannel> channels = new EnumMap<>(Role.class);
+  private final Map<Role, ManagedChannel> etcdChannels = new EnumMap<>(Role.class);
   private final CertificateDirectory certificates = Workspace.createCertificates();
   private final NodeConfig config = Workspace.nodeConfig(certificates.nodeSettings(Workspace.NODE));
   private final Node node;
@@ -96,10 +98,13 @@ final class FuzzedNode {
         credentials.keyManager(pair.keyManager());
       }
       channels.put(role, Grpc.newChannelBuilder(config.grpcAddress(), credentials.build()).build());
+      etcdChannels.put(
+          role, Grpc.newChannelBuilder(config.etcdAddress(), credentials.build()).build());
     }
     createUsers();
     client = connect(Role.ADMIN.user());
     checkHealth();
+    while (node.notReadyReason().isPresent()) Thread.sleep(50);
   }
 
   /** Treats every logged error and uncaught exception as a finding, and discards other output. */
@@ -155,8 +160,12 @@ final class FuzzedNode {
     return requireNonNull(channels.get(role));
   }
 
-  /** Opens a TLS connection to the HTTP port. */
-  Socket connectHttp(Role role) throws Exception {
+  ManagedChannel etcdChannel(Role role) {
+    return requireNonNull(etcdChannels.get(role));
+  }
+
+  /** Opens a TLS connection to a port that serves HTTP. */
+  Socket connectHttp(Role role, Setting<Integer> port) throws Exception {
     var context = SSLContext.getInstance("TLS");
     if (role == Role.ANONYMOUS) {
       var trust = TrustAnchors.load(certificates.ca()).trustManager();
@@ -164,9 +173,7 @@ final class FuzzedNode {
     } else {
       context = certificates.sslContext(role.user());
     }
-    return context
-        .getSocketFactory()
-        .createSocket(Workspace.HOST, config.get(NetworkSettings.HTTP_PORT));
+    return context.getSocketFactory().createSocket(Workspace.HOST, config.get(port));
   }
 
   String openApiDocument() throws Exception {

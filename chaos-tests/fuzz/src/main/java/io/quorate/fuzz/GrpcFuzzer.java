@@ -183,7 +183,8 @@ public final class GrpcFuzzer {
     // The snapshot service admits a mirror only if the call's header names it as one.
     var reader =
         role == Role.MIRROR ? SnapshotRequester.Kind.MIRROR : SnapshotRequester.Kind.BACKUP;
-    var channel = ClientInterceptors.intercept(node.channel(role), reader.interceptor());
+    var port = isEtcd(method) ? node.etcdChannel(role) : node.channel(role);
+    var channel = ClientInterceptors.intercept(port, reader.interceptor());
     var call = ClientCalls.asyncBidiStreamingCall(channel.newCall(raw, options), response);
     requests.forEach(request -> call.onNext(new ByteArrayInputStream(request)));
     // The node stops shipping its log as soon as the mirror closes its side of the stream.

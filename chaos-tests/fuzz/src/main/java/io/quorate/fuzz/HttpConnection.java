@@ -2,6 +2,7 @@ package io.quorate.fuzz;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.quorate.server.config.Setting;
 import java.io.ByteArrayOutputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -25,9 +26,11 @@ final class HttpConnection {
 
   private final FuzzedNode node;
   private final Role role;
+  private final Setting<Integer> port;
   private @Nullable Socket socket;
 
-  HttpConnection(FuzzedNode node, Role role) {
+  HttpConnection(FuzzedNode node, Role role, Setting<Integer> port) {
+    this.port = port;
     this.node = node;
     this.role = role;
   }
@@ -37,7 +40,7 @@ final class HttpConnection {
    * line and the headers.
    */
   String send(Request request) throws Exception {
-    if (socket == null) socket = node.connectHttp(role);
+    if (socket == null) socket = node.connectHttp(role, port);
     var text =
         "%s %s HTTP/1.1\r\nHost: %s\r\nContent-Length: %d\r\n%s\r\n%s"
             .formatted(

@@ -6,6 +6,8 @@ import static java.util.stream.Collectors.joining;
 import com.google.protobuf.util.JsonFormat;
 import io.quorate.fuzz.HttpConnection.Request;
 import io.quorate.fuzz.HttpRequestGenerator.Operation;
+import io.quorate.server.config.NetworkSettings;
+import io.quorate.server.config.Setting;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -34,8 +36,13 @@ public final class HttpFuzzer {
       List.of("GET", "POST", "DELETE", "PUT", "PATCH", "HEAD", "OPTIONS");
   private static final Pattern PUBLIC_PATHS =
       Pattern.compile(
-          "/(livez|readyz|health|writable|leader|primary|replica|version)/?|/console(/.*)?"
+          "/(livez|readyz|health|writable|leader|primary|replica|version)/?|/console(/.*)?|/(livez|readyz)/.*"
               + "|/v3(alpha|beta)?/cluster/member/list");
+
+  /** The requests for etcd's port. Paths that both ports have go there if they have a query. */
+  private static final Pattern ETCD_TARGETS =
+      Pattern.compile("/(v3|version|(livez|readyz|health|metrics)[/?])");
+
   private static final Pattern HEADER =
       Pattern.compile("(?i)(?!content-length|transfer-encoding|expect|upgrade)[a-z-]+:\\P{Cntrl}*");
   private static final Pattern INTERNAL_ERROR_EVENT =
@@ -57,6 +64,9 @@ public final class HttpFuzzer {
       GET /console
       GET /console/vendor/htm.js
       GET /version
+      GET /metrics?
+      GET /health?serializable=true&exclude=NOSPACE
+      GET /readyz/linearizable_read?verbose
       OPTIONS /readyz
       HEAD /v1/watch?key=NAME/a
       GET /v1/watch?prefix=NAME&snapshot=true
@@ -117,6 +127,7 @@ public final class HttpFuzzer {
 
   private static FuzzedNode node;
   private static List<HttpConnection> connections;
+  private static List<HttpConnection> etcdConnections;
   private static HttpRequestGenerator generator;
   private static String token;
 
@@ -125,7 +136,8 @@ public final class HttpFuzzer {
   public static void fuzzerInitialize() throws Exception {
     node = new FuzzedNode();
     token = node.createToken(Role.RESTRICTED);
-    connections = Stream.of(Role.values()).map(role -> new HttpConnection(node, role)).toList();
+    connections = connect(NetworkSettings.HTTP_PORT);
+    etcdConnections = connect(NetworkSettings.ETCD_PORT);
     generator = new HttpRequestGenerator(node.openApiDocument());
     var operations = generator.operations();
     operations.forEach(operation -> NEVER_SUCCEEDED.add(operation.id()));
@@ -150,6 +162,10 @@ public final class HttpFuzzer {
           addSeed(role, line, header.replace('|', '\n') + "\n");
       }
     }
+  }
+
+  private static List<HttpConnection> connect(Setting<Integer> port) {
+    return Stream.of(Role.values()).map(role -> new HttpConnection(node, role, port)).toList();
   }
 
   private static void addGatewaySeeds() throws IOException {
@@ -197,7 +213,8 @@ public final class HttpFuzzer {
         || node.containsCanary(request.toString().getBytes(ISO_8859_1))) {
       return;
     }
-    var response = connections.get(role.selector()).send(request);
+    var port = ETCD_TARGETS.matcher(request.target()).lookingAt() ? etcdConnections : connections;
+    var response = port.get(role.selector()).send(request);
     var status = response.isEmpty() ? "no response" : response.split(" ", 3)[1];
     node.check(role, status, response.getBytes(ISO_8859_1));
     generator.observe(response);

@@ -59,6 +59,7 @@ final class Workspace {
     settings.put("disk.ballast_bytes", "0");
     settings.put("auth.required", "true");
     settings.put("etcd.enabled", "true");
+    settings.put("listen.etcd_port", Integer.toString(port + 3));
     // Without an endpoint, the node ignores the trace context of a request.
     settings.put("tracing.endpoint", CLOSED_URL);
     return NodeConfig.load(null, Map.of(), settings);

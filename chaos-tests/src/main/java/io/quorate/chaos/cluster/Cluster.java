@@ -240,10 +240,15 @@ public final class Cluster implements AutoCloseable {
    * @param certificate the caller's certificate, or null to present none
    */
   public ManagedChannel connect(ClusterNode node, @Nullable CertifiedKey certificate) {
+    return connect(node.address(), certificate);
+  }
+
+  /** Like {@link #connect(ClusterNode, CertifiedKey)}, but for any port. */
+  public ManagedChannel connect(String address, @Nullable CertifiedKey certificate) {
     var trusted = TrustAnchors.load(security.certificates().ca());
     var tls = TlsChannelCredentials.newBuilder().trustManager(trusted.trustManager());
     if (certificate != null) tls.keyManager(certificate.keyManager());
-    var channel = Grpc.newChannelBuilder(node.address(), tls.build()).build();
+    var channel = Grpc.newChannelBuilder(address, tls.build()).build();
     onClose(channel::shutdownNow);
     return channel;
   }

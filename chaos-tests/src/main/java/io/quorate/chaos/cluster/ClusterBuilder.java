@@ -383,6 +383,9 @@ public final class ClusterBuilder {
       cluster.nodes().subList(0, nodes).forEach(ClusterNode::awaitReady);
     } else {
       cluster.awaitWritable(Duration.ofSeconds(90));
+      cluster.nodes().subList(0, nodes).stream()
+          .filter(node -> !node.effectiveConfig().etcdAddress().isEmpty())
+          .forEach(ClusterNode::awaitReady);
     }
     cluster.awaitAllServing();
     TestLog.line("%s: up after %d ms", name, (System.nanoTime() - begin) / 1_000_000);

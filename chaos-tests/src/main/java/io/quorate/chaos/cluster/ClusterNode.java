@@ -105,6 +105,11 @@ public final class ClusterNode {
     return location.host() + ":" + (location.basePort() + 2);
   }
 
+  /** Returns the address of etcd's API as {@code host:port}. */
+  public String etcd() {
+    return location.host() + ":" + (location.basePort() + 3);
+  }
+
   /** Returns the TCP port of the gRPC server. */
   public int port() {
     return location.basePort();
@@ -241,6 +246,9 @@ public final class ClusterNode {
     all.put("listen.base_port", Integer.toString(location.basePort()));
     all.putAll(settings);
     all.putAll(parse(overrides));
+    if (all.containsKey("etcd.enabled")) {
+      all.putIfAbsent("listen.etcd_port", Integer.toString(location.basePort() + 3));
+    }
     return all;
   }
 

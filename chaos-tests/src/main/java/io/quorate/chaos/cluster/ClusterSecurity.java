@@ -72,6 +72,11 @@ public final class ClusterSecurity {
         : HttpClient.newHttpClient();
   }
 
+  /** Returns the URL of a node's etcd port. */
+  public String etcdUrl(ClusterNode node) {
+    return (tls ? "https://" : "http://") + node.etcd();
+  }
+
   /** Returns the URI of a path on a node's HTTP port. */
   public URI uri(ClusterNode node, String path) {
     return URI.create((tls ? "https://" : "http://") + node.http() + path);

@@ -39,12 +39,12 @@ final class Endpoint implements AutoCloseable {
   private final ManagedChannel channel;
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).executor(Runnable::run).build();
-  private final String httpAddress;
+  private final String address;
 
-  Endpoint(String grpcAddress, String httpAddress) {
-    this.httpAddress = httpAddress;
+  Endpoint(String address) {
+    this.address = address;
     channel =
-        Grpc.newChannelBuilder(grpcAddress, InsecureChannelCredentials.create())
+        Grpc.newChannelBuilder(address, InsecureChannelCredentials.create())
             .directExecutor()
             .disableRetry()
             .maxInboundMessageSize(Integer.MAX_VALUE)
@@ -99,7 +99,7 @@ final class Endpoint implements AutoCloseable {
   ReplyStream post(String path, String body) {
     var replies = new LinkedBlockingQueue<ObjectNode>();
     var request =
-        HttpRequest.newBuilder(URI.create("http://" + httpAddress + path))
+        HttpRequest.newBuilder(URI.create("http://" + address + path))
             .POST(BodyPublishers.ofString(body))
             .build();
     var pending = http.sendAsync(request, BodyHandlers.ofLines());

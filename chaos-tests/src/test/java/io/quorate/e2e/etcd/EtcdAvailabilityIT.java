@@ -4,6 +4,7 @@ import static io.quorate.e2e.etcd.EtcdCluster.assertFails;
 import static io.quorate.e2e.etcd.EtcdCluster.withMetadata;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -49,10 +50,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/**
- * Tests etcd's API on nodes that stop, start, halt, lack a leader, data or space, or have it turned
- * off.
- */
+/** Tests etcd's API on nodes that stop, start, halt, or lack a leader, data or space. */
 class EtcdAvailabilityIT {
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
   private static final PutRequest PUT = PutRequest.newBuilder().setKey(KEY).build();
@@ -175,6 +173,7 @@ class EtcdAvailabilityIT {
           full.stop("n1");
           node.start("disk.min_free_bytes=1024TiB");
           node.awaitState(State.DISK_FULL);
+          node.awaitReady();
           var etcd = EtcdStubs.connect(full, node);
           String noSpace = "etcdserver: mvcc: database space exceeded";
           await()
@@ -187,6 +186,10 @@ class EtcdAvailabilityIT {
           assertEquals(
               List.of("memberID:" + alarm.getMemberID() + " alarm:NOSPACE"),
               maintenance.status(StatusRequest.getDefaultInstance()).getErrorsList());
+          try (var http = full.security().newHttpClient()) {
+            var health = EtcdCluster.post(full, node, "/health", "").GET().build();
+            assertTrue(http.send(health, BodyHandlers.ofString()).body().contains("ALARM NOSPACE"));
+          }
           assertEquals(1, etcd.list("key").size());
           var delete = DeleteRangeRequest.newBuilder().setKey(KEY).build();
           assertEquals(1, etcd.kv().deleteRange(delete).getDeleted());
@@ -194,7 +197,7 @@ class EtcdAvailabilityIT {
   }
 
   @Test
-  void witnessesAndHaltedNodesSendClientsToAnotherMember() throws Exception {
+  void witnessesAndHaltedNodesRefuseConnections() throws Exception {
     EtcdCluster.named("etcd-refusals")
         .nodes(1)
         .allowErrors("halted by a test")
@@ -202,7 +205,7 @@ class EtcdAvailabilityIT {
           ClusterNode node = own.node(1);
           ClusterNode witness = own.addNode("w", "node.role=witness");
           own.start("w");
-          assertRefuses("is a witness", own, witness);
+          assertFalse(EtcdCluster.isOpen(witness));
           var members = ClusterGrpc.newBlockingStub(EtcdCluster.channel(own, node));
           await()
               .untilAsserted(() ->
@@ -220,40 +223,7 @@ class EtcdAvailabilityIT {
           new StateDirectory(node.group().resolve("state")).markUnusable("halted by a test");
           node.start();
           node.awaitState(State.HALTED);
-          assertRefuses("halted", own, node);
-        });
-  }
-
-  private static void assertRefuses(String reason, Cluster cluster, ClusterNode node)
-      throws Exception {
-    var etcd = EtcdStubs.connect(cluster, node);
-    assertFails(Code.UNAVAILABLE, reason, () -> etcd.kv().range(LOCAL_GET));
-    assertFails(Code.UNAVAILABLE, reason, () -> etcd.kv().put(PUT));
-    assertFails(Code.UNAVAILABLE, reason, () -> watch(etcd.channel(), "key"));
-    try (var http = cluster.security().newHttpClient()) {
-      var range = EtcdCluster.post(cluster, node, "/v3/kv/range", "{'key': 'aw=='}");
-      var response = http.send(range.build(), BodyHandlers.ofString());
-      assertEquals(503, response.statusCode());
-      assertTrue(response.body().contains(reason), response.body());
-    }
-  }
-
-  @Test
-  void aNodeWithoutTheApiSaysHowToTurnItOn() throws Exception {
-    Cluster.named("etcd-off")
-        .inProcess()
-        .nodes(1)
-        .run(off -> {
-          var kv = KVGrpc.newBlockingStub(EtcdCluster.channel(off, off.node(1)));
-          assertFails(Code.UNIMPLEMENTED, "etcd.enabled", () -> kv.put(PUT));
-          try (var http = off.security().newHttpClient()) {
-            var response =
-                http.send(
-                    EtcdCluster.post(off, off.node(1), "/v3/kv/put", "{}").build(),
-                    BodyHandlers.ofString());
-            assertEquals(501, response.statusCode());
-            assertTrue(response.body().contains("etcd.enabled"), response.body());
-          }
+          assertFalse(EtcdCluster.isOpen(node));
         });
   }
 }

@@ -68,7 +68,7 @@ class EtcdClientSuitesIT {
   @Test
   void theFastTestsPass() throws Exception {
     ClusterNode node = clusters.start(EtcdCluster.named("etcd-suites").nodes(1)).node(1);
-    run(node.address(), node.http(), suite -> suite.shortFilter)
+    run(node.etcd(), suite -> suite.shortFilter)
         .forEach((suite, output) -> {
           assertEquals(Set.of(), tests(output, "failed"), output);
           assertEquals(suite.shortPasses, tests(output, "passed").size(), output);
@@ -80,14 +80,14 @@ class EtcdClientSuitesIT {
   void aFollowerPassesEveryTestThatEtcdPasses() throws Exception {
     Map<Suite, String> reference;
     try (var etcd = RealEtcd.start(directory)) {
-      reference = run(etcd.address(), etcd.address(), _ -> "test_");
+      reference = run(etcd.address(), _ -> "test_");
     }
     ClusterNode node =
         clusters
             .start(Cluster.named("etcd-suites").set("etcd.enabled", "true"))
             .followers()
             .getFirst();
-    Map<Suite, String> actual = run(node.address(), node.http(), _ -> "test_");
+    Map<Suite, String> actual = run(node.etcd(), _ -> "test_");
     reference.forEach((suite, etcdOutput) -> {
       String output = actual.getOrDefault(suite, "");
       Set<String> expected = tests(etcdOutput, "passed");
@@ -101,8 +101,7 @@ class EtcdClientSuitesIT {
   }
 
   /** Runs the suites concurrently, because they mostly sleep, and returns their output. */
-  private Map<Suite, String> run(String grpc, String gateway, Function<Suite, String> filters)
-      throws Exception {
+  private Map<Suite, String> run(String address, Function<Suite, String> filters) throws Exception {
     String root = Program.installed("debian/etcd-suites");
     String script = Path.of("src/test/python/run_etcd_suite.py").toAbsolutePath().toString();
     var programs = new EnumMap<Suite, Program>(Suite.class);
@@ -111,8 +110,8 @@ class EtcdClientSuitesIT {
         String filter = "(" + filters.apply(suite) + ")";
         String url =
             suite == Suite.TOOZ_GRPC
-                ? "etcd3://" + grpc
-                : "etcd3+http://" + gateway + "?api_version=v3";
+                ? "etcd3://" + address
+                : "etcd3+http://" + address + "?api_version=v3";
         programs.put(
             suite,
             new Program(
@@ -122,7 +121,7 @@ class EtcdClientSuitesIT {
                     root + "/usr/bin/python3",
                     "-I",
                     script,
-                    gateway,
+                    address,
                     suite.module,
                     "-k",
                     suite == Suite.TOOZ_GRPC ? filter + " and not " + BROKEN_TEST : filter)));

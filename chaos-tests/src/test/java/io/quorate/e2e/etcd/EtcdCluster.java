@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.net.HostAndPort;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.Grpc;
@@ -15,6 +16,9 @@ import io.grpc.stub.MetadataUtils;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterBuilder;
 import io.quorate.chaos.cluster.ClusterNode;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
 import java.net.http.HttpRequest;
 import org.junit.jupiter.api.function.Executable;
 
@@ -36,11 +40,21 @@ final class EtcdCluster {
   /** Opens a plaintext channel for the generated stubs, which closes with the cluster. */
   static ManagedChannel channel(Cluster cluster, ClusterNode node) {
     var channel =
-        Grpc.newChannelBuilder(node.address(), InsecureChannelCredentials.create())
+        Grpc.newChannelBuilder(node.etcd(), InsecureChannelCredentials.create())
             .maxInboundMessageSize(Integer.MAX_VALUE)
             .build();
     cluster.onClose(channel::shutdownNow);
     return channel;
+  }
+
+  /** Returns whether a node's etcd port accepts connections. */
+  static boolean isOpen(ClusterNode node) {
+    var address = HostAndPort.fromString(node.etcd());
+    try (var _ = new Socket(address.getHost(), address.getPort())) {
+      return true;
+    } catch (IOException refused) {
+      return false;
+    }
   }
 
   static Channel withMetadata(Channel channel, String name, String value) {
@@ -54,7 +68,7 @@ final class EtcdCluster {
    * Builds a request to the gateway as {@code curl -d} does. Single quotes become double quotes.
    */
   static HttpRequest.Builder post(Cluster cluster, ClusterNode node, String path, String json) {
-    return HttpRequest.newBuilder(cluster.security().uri(node, path))
+    return HttpRequest.newBuilder(URI.create(cluster.security().etcdUrl(node) + path))
         .timeout(Cluster.TIMEOUT)
         .header("Content-Type", "application/x-www-form-urlencoded")
         .POST(HttpRequest.BodyPublishers.ofString(json.replace('\'', '"')));

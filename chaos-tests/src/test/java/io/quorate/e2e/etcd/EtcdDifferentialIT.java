@@ -114,8 +114,8 @@ class EtcdDifferentialIT {
         .run(cluster -> {
           var node = cluster.leader();
           try (var server = RealEtcd.start(cluster.directory());
-              var etcd = new Endpoint(server.address(), server.address());
-              var quorate = new Endpoint(node.address(), node.http())) {
+              var etcd = new Endpoint(server.address());
+              var quorate = new Endpoint(node.etcd())) {
             compare(etcd, quorate, TestSeed.random(name), requests, required);
           }
         });

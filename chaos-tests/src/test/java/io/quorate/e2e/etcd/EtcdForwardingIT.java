@@ -75,14 +75,15 @@ class EtcdForwardingIT {
                         .forEach(node ->
                             node.intercept(new ReplyLoss())
                                 .intercept((KvApi.Interceptor) this::intercept))));
-    aDeeplyNestedWriteIsRejected(EtcdStubs.connect(cluster, cluster.followers().getFirst()));
+    aDeeplyNestedWriteIsRejected(cluster, cluster.followers().getFirst());
     aLostReplyIsNotRetried(cluster);
     aRejectedWriteIsRetried(EtcdStubs.connect(cluster, cluster.leader()));
     callsSurviveALeaderKill(cluster);
   }
 
   /** A write that the leader cannot parse would break the connection that all clients share. */
-  private static void aDeeplyNestedWriteIsRejected(EtcdStubs follower) {
+  private static void aDeeplyNestedWriteIsRejected(Cluster cluster, ClusterNode node) {
+    var follower = EtcdStubs.connect(cluster, node);
     var step = RequestOp.newBuilder();
     step.getRequestPutBuilder().setKey(ByteString.copyFromUtf8("deep"));
     var operation = Operation.newBuilder();
@@ -94,7 +95,7 @@ class EtcdForwardingIT {
       var write = WriteRequest.newBuilder().setOperation(operation).build();
       if (levels > Limits.TRANSACTION_DEPTH) {
         awaitRejection(levels, () -> follower.kv().txn(txn));
-        awaitRejection(levels, () -> KvGrpc.newBlockingStub(follower.channel()).write(write));
+        awaitRejection(levels, () -> KvGrpc.newBlockingStub(node.direct().channel()).write(write));
       }
     }
   }

@@ -1,11 +1,14 @@
 package io.quorate.e2e.etcd;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
 import io.grpc.StatusRuntimeException;
 import io.quorate.chaos.Await;
 import io.quorate.chaos.InProcessCli;
@@ -158,7 +161,7 @@ class EtcdSettingIT {
                   .getScan()
                   .getKvs(0)
                   .getRevision());
-          assertFails("UNIMPLEMENTED: quorate: a mirror does not", () -> valueAt(mirror, 0));
+          assertFalse(EtcdCluster.isOpen(mirror));
           node.client().admin().forcePromoteMirror(mirror.address());
           cluster.checkSafetyOnly();
           long promoted = put(mirror, "promoted");
@@ -192,7 +195,7 @@ class EtcdSettingIT {
               "etcd.enabled=true");
           node.awaitLogged("previousValues=true, etcdApi=false", Cluster.TIMEOUT);
           node.awaitReady();
-          assertFails(REASON, () -> valueAt(node, 0));
+          assertFalse(EtcdCluster.isOpen(node));
           String status = quorate(node, "status").out();
           assertTrue(status.contains("etcd.enabled is not in effect"), status);
         });
@@ -218,12 +221,17 @@ class EtcdSettingIT {
   private static String valueAt(ClusterNode node, long revision) {
     var request =
         RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).setRevision(revision);
-    var reply =
-        KVGrpc.newBlockingStub(node.direct().channel())
-            .withWaitForReady()
-            .withDeadlineAfter(Cluster.TIMEOUT)
-            .range(request.build());
-    return reply.getKvsCount() == 0 ? "" : reply.getKvs(0).getValue().toStringUtf8();
+    var channel = Grpc.newChannelBuilder(node.etcd(), InsecureChannelCredentials.create()).build();
+    try {
+      var reply =
+          KVGrpc.newBlockingStub(channel)
+              .withWaitForReady()
+              .withDeadlineAfter(Cluster.TIMEOUT)
+              .range(request.build());
+      return reply.getKvsCount() == 0 ? "" : reply.getKvs(0).getValue().toStringUtf8();
+    } finally {
+      channel.shutdownNow();
+    }
   }
 
   /** Waits until the node serves etcd's API, and checks its first answer. */

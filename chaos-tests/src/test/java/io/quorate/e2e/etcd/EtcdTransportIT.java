@@ -38,6 +38,7 @@ import io.quorate.etcd.proto.TxnRequest;
 import io.quorate.etcd.proto.WatchGrpc;
 import io.quorate.etcd.proto.lock.LockGrpc;
 import java.io.InputStream;
+import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
@@ -50,7 +51,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Tests how a secured node admits, decodes and refuses the calls of etcd's API, on both ports. */
+/** Tests how a secured node admits, decodes and refuses the calls of etcd's API. */
 class EtcdTransportIT {
   @RegisterExtension
   static final SharedCluster CLUSTER =
@@ -61,8 +62,9 @@ class EtcdTransportIT {
 
   private final Cluster cluster = CLUSTER.get();
   private final ClusterNode node = cluster.node(1);
-  private final Channel anonymous = cluster.connect(node, null);
-  private final Channel admin = cluster.connect(node, cluster.security().issueClient("admin"));
+  private final Channel anonymous = cluster.connect(node.etcd(), null);
+  private final Channel admin =
+      cluster.connect(node.etcd(), cluster.security().issueClient("admin"));
   private final HttpClient http = cluster.security().newHttpClient();
 
   @AfterEach
@@ -178,18 +180,18 @@ class EtcdTransportIT {
   }
 
   @Test
-  void membersAdvertiseThePortOfTheRequest() throws Exception {
+  void membersAdvertiseOneUrlForBothProtocols() throws Exception {
     Channel user = withMetadata(anonymous, "token", createUser("eve"));
     var linearizable = MemberListRequest.newBuilder().setLinearizable(true).build();
     var member = ClusterGrpc.newBlockingStub(user).memberList(linearizable).getMembers(0);
     assertEquals(node.name(), member.getName());
-    assertEquals(List.of("https://" + node.address()), member.getClientURLsList());
+    assertEquals(List.of("https://" + node.etcd()), member.getClientURLsList());
     assertEquals(
         member.toBuilder().clearName().clearPeerURLs().build(),
         ClusterGrpc.newBlockingStub(anonymous)
             .memberList(MemberListRequest.getDefaultInstance())
             .getMembers(0));
-    assertReply(200, "'clientURLs':['https://" + node.http(), post("/v3/cluster/member/list", ""));
+    assertReply(200, "'clientURLs':['https://" + node.etcd(), post("/v3/cluster/member/list", ""));
     var status = MaintenanceGrpc.newBlockingStub(user).status(StatusRequest.getDefaultInstance());
     assertEquals(member.getID(), status.getLeader());
     assertEquals(member.getID(), status.getHeader().getMemberId());
@@ -256,6 +258,23 @@ class EtcdTransportIT {
   }
 
   @Test
+  void pagesNeedTlsAndMetricsAlsoNeedAPermission() throws Exception {
+    // This client offers HTTP/2 as well, as Go's does.
+    var version = http.send(post("/version", "").GET().build(), BodyHandlers.ofString());
+    assertEquals(HttpClient.Version.HTTP_1_1, version.version());
+    assertReply(200, "quorate_ready", post("/metrics", "").GET());
+    String token = "Bearer " + createUser("max");
+    assertReply(
+        403, "PERMISSION_DENIED", post("/metrics", "").GET().header("Authorization", token));
+    assertReply(200, "ok", post("/readyz", "").GET().header("Authorization", token));
+
+    var plaintext = HttpRequest.newBuilder(URI.create("http://" + node.etcd() + "/version"));
+    assertReply(400, "this port requires TLS; use https://\n", plaintext);
+    String refusal = EtcdStubs.failure(() -> EtcdStubs.connect(cluster, node).kv().range(GET));
+    assertTrue(refusal.contains("this port requires TLS"), refusal);
+  }
+
+  @Test
   void otherSitesCannotUseTheGateway() throws Exception {
     assertReply(
         403,
@@ -267,8 +286,7 @@ class EtcdTransportIT {
   @Test
   void anIdleGatewayWatchEndsWhenItsClientLeaves() throws Exception {
     var watch = post("/v3/watch", "{'create_request':{'key':'aWRsZQ=='}}").build();
-    Callable<Boolean> listed =
-        () -> assertReply(200, "", post("/v1/cluster/watches", "").GET()).contains("\"idle\"");
+    Callable<Boolean> listed = () -> node.httpGet("/v1/cluster/watches").contains("\"idle\"");
     try (var lines = http.send(watch, BodyHandlers.ofLines()).body()) {
       assertTrue(lines.findFirst().orElseThrow().endsWith("\"created\":true}}"));
       await().until(listed);

@@ -172,7 +172,7 @@ class EtcdWatchIT {
     long start = put("replay");
     IntStream.range(0, 16).forEach(_ -> kv.put("replay", "x".repeat(270_000)));
     var narrow =
-        NettyChannelBuilder.forTarget(node.address())
+        NettyChannelBuilder.forTarget(node.etcd())
             .usePlaintext()
             .flowControlWindow(64 << 10)
             .build();
@@ -334,7 +334,8 @@ class EtcdWatchIT {
           auth.createUser("app", List.of("a", "b"));
           auth.enable();
           String denied = "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
-          var connection = secure.connect(secure.node(1), secure.security().issueClient("app"));
+          var connection =
+              secure.connect(secure.node(1).etcd(), secure.security().issueClient("app"));
           secure.onClose(connection::shutdownNow);
           try (var app = new WatchClient(connection)) {
             assertEquals(denied, app.refusal("key: 'a' range_end: 'c0'"));

@@ -15,8 +15,7 @@ class EtcdctlIT extends EtcdctlCommands {
 
   @Override
   Etcdctl etcdctl() {
-    return Etcdctl.connect(
-        CLUSTER.get().directory(), CLUSTER.get().followers().getFirst().address());
+    return Etcdctl.connect(CLUSTER.get().directory(), CLUSTER.get().followers().getFirst().etcd());
   }
 
   @ParameterizedTest

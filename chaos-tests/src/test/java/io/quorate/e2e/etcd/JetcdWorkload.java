@@ -122,7 +122,7 @@ final class JetcdWorkload implements Workload {
   }
 
   private static Client connect(WorkloadContext context, List<ClusterNode> nodes) {
-    var urls = nodes.stream().map(node -> "http://" + node.address()).toArray(String[]::new);
+    var urls = nodes.stream().map(node -> "http://" + node.etcd()).toArray(String[]::new);
     return context.register(Client.builder().endpoints(urls).waitForReady(false).build());
   }
 

@@ -129,7 +129,7 @@ class KubeApiServerIT {
             Program.installed("kubernetes/bin/kube-apiserver"),
             "--etcd-servers="
                 + cluster.nodes().stream()
-                    .map(node -> "https://" + node.address())
+                    .map(node -> "https://" + node.etcd())
                     .collect(Collectors.joining(",")),
             "--etcd-cafile=" + certificates.ca(),
             "--etcd-certfile=" + certificates.certificate(CertificateDirectory.ADMIN),

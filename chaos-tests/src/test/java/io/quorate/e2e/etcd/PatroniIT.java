@@ -58,7 +58,7 @@ class PatroniIT {
 
   private static String hosts(Cluster cluster) {
     return cluster.nodes().stream()
-        .map(ClusterNode::http)
+        .map(ClusterNode::etcd)
         .collect(Collectors.joining(",", "hosts: '", "'"));
   }
 
@@ -122,7 +122,7 @@ class PatroniIT {
             .getLast();
     ClusterNode used =
         cluster.nodes().stream()
-            .filter(node -> selection.endsWith(node.http()))
+            .filter(node -> selection.endsWith(node.etcd()))
             .findFirst()
             .orElseThrow();
     cluster.client().admin().transferLeadership(used.name(), Cluster.TIMEOUT);

@@ -12,6 +12,7 @@ import io.quorate.client.Auth;
 import io.quorate.client.Grant;
 import io.quorate.client.Permission;
 import io.quorate.harness.local.CertificateDirectory;
+import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -43,7 +44,7 @@ class SecuredEtcdctlIT extends EtcdctlCommands {
   private final String name = "user" + USERS.incrementAndGet();
   private final String token = createUser();
   private final Etcdctl anonymous =
-      Etcdctl.connect(cluster.directory(), "https://" + node.address())
+      Etcdctl.connect(cluster.directory(), "https://" + node.etcd())
           .with("CACERT", certificates.ca());
   private final Etcdctl user = anonymous.with("USER", name + ":" + token);
   private final Etcdctl admin = withCertificate(CertificateDirectory.ADMIN);
@@ -185,7 +186,7 @@ class SecuredEtcdctlIT extends EtcdctlCommands {
             // The token takes precedence over the client's certificate.
             var response =
                 http.send(
-                    HttpRequest.newBuilder(cluster.security().uri(node, "/v3/kv/txn"))
+                    HttpRequest.newBuilder(URI.create("https://" + node.etcd() + "/v3/kv/txn"))
                         .header("Authorization", token)
                         .POST(HttpRequest.BodyPublishers.ofString(body))
                         .build(),

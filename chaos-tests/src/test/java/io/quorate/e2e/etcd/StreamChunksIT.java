@@ -27,7 +27,7 @@ class StreamChunksIT {
   @ValueSource(strings = {"keep-alive", "close"})
   void theLatestMessageOfAnIdleWatchIsACompleteChunk(String connection) throws Exception {
     ClusterNode node = CLUSTER.get().node(1);
-    URI uri = CLUSTER.get().security().uri(node, "/");
+    URI uri = URI.create("http://" + node.etcd());
     try (var socket = new Socket(uri.getHost(), uri.getPort())) {
       socket.setSoTimeout((int) Cluster.TIMEOUT.toMillis());
       String body = "{\"create_request\":{\"key\":\"YQ==\"}}";
@@ -35,7 +35,7 @@ class StreamChunksIT {
           .getOutputStream()
           .write(
               "POST /v3/watch HTTP/1.1\r\nHost: %s\r\nConnection: %s\r\nContent-Length: %d\r\n\r\n%s"
-                  .formatted(node.http(), connection, body.length(), body)
+                  .formatted(node.etcd(), connection, body.length(), body)
                   .getBytes(StandardCharsets.UTF_8));
       var input =
           new BufferedReader(

@@ -24,6 +24,7 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.UserLimits;
 import io.quorate.client.Watch;
 import io.quorate.client.WriteConcern;
+import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
@@ -174,7 +175,7 @@ class LoadIT {
   }
 
   private HttpRequest.Builder etcdRange(ClusterNode node, long revision) {
-    return request(node, "/v3/kv/range")
+    return HttpRequest.newBuilder(URI.create(cluster.security().etcdUrl(node) + "/v3/kv/range"))
         .POST(BodyPublishers.ofString("{\"key\":\"aw==\",\"revision\":" + revision + "}"));
   }
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.google.protobuf.TextFormat;
+import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.quorate.chaos.SharedCluster;
@@ -85,6 +86,8 @@ class AdmissionIT {
   /** The tests share one client for each cluster, because TLS handshakes are slow. */
   private static final Map<Cluster, TestClient> ADMINS = new HashMap<>();
 
+  private static final Map<Cluster, ManagedChannel> ETCD_CHANNELS = new HashMap<>();
+
   private final Cluster cluster = SHARED.get();
   private final List<AutoCloseable> open = new ArrayList<>();
 
@@ -102,6 +105,8 @@ class AdmissionIT {
   void createUser() throws Exception {
     if (!ADMINS.containsKey(cluster)) {
       ADMINS.put(cluster, TestClient.connectAs(cluster, cluster.node(1), "admin"));
+      var certificate = cluster.security().certificates().read("admin");
+      ETCD_CHANNELS.put(cluster, cluster.connect(cluster.node(1).etcd(), certificate));
     }
     admin = Objects.requireNonNull(ADMINS.get(cluster));
     user = admin.with(token);
@@ -246,7 +251,13 @@ class AdmissionIT {
 
   /** Starts a call, and returns the supplier of everything that it has received. */
   private Supplier<String> grpc(TestClient client, MethodDescriptor<?, ?> method, String request) {
-    var call = client.open(method, new Metadata()).send(request.replace("NAME", name));
+    boolean etcd = !method.getFullMethodName().startsWith("quorate.");
+    var channel = etcd ? ETCD_CHANNELS.get(cluster) : client.channel();
+    var call =
+        new TestClient(
+                client.node(), Objects.requireNonNull(channel), client.http(), client.token())
+            .open(method, new Metadata())
+            .send(request.replace("NAME", name));
     call.call.halfClose();
     open.add(() -> call.call.cancel("done", null));
     return call::received;

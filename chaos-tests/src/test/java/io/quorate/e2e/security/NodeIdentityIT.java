@@ -91,7 +91,7 @@ class NodeIdentityIT {
             .setCreateUser(AuthUser.newBuilder().setName("app").addRoles("app")));
 
     Channel channel = cluster.connect(n1, app);
-    var etcd = KVGrpc.newBlockingStub(channel);
+    var etcd = KVGrpc.newBlockingStub(cluster.connect(n1.etcd(), app));
     var secret = ByteString.copyFromUtf8("secret/k");
     var read = RangeRequest.newBuilder().setKey(secret).build();
     var write = PutRequest.newBuilder().setKey(secret).build();
@@ -232,7 +232,8 @@ class NodeIdentityIT {
     var files = cluster.security().certificates();
     var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
     assertFails(
-        Status.Code.UNAVAILABLE, () -> KVGrpc.newBlockingStub(cluster.connect(n1, null)).put(put));
+        Status.Code.UNAVAILABLE,
+        () -> KVGrpc.newBlockingStub(cluster.connect(n1.etcd(), null)).put(put));
     n1.awaitLogged("it presented no certificate", Cluster.TIMEOUT);
     try (var client = cluster.clientBuilder().tls(TlsOptions.trusting(files.ca())).build()) {
       var refused = assertThrows(UnauthenticatedException.class, () -> client.kv().get("k"));
@@ -244,7 +245,7 @@ class NodeIdentityIT {
 
     // As in etcd, the certificate needs no user while access control is off.
     CertifiedKey any = issue(cluster, "CN=system:etcd-client");
-    assertTrue(KVGrpc.newBlockingStub(cluster.connect(n1, any)).put(put).hasHeader());
+    assertTrue(KVGrpc.newBlockingStub(cluster.connect(n1.etcd(), any)).put(put).hasHeader());
     files.write("any", any);
     assertEquals(200, get(cluster, files.sslContext("any"), "/kv/get/k"));
   }

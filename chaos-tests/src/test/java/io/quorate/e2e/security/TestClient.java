@@ -214,7 +214,8 @@ record TestClient(
 
   HttpRequest build(String request) {
     String[] parts = request.split(" ", 3);
-    var builder = HttpRequest.newBuilder(URI.create("https://" + node.http() + parts[1]));
+    String address = parts[1].startsWith("/v3/") ? node.etcd() : node.http();
+    var builder = HttpRequest.newBuilder(URI.create("https://" + address + parts[1]));
     if (parts.length == 3) {
       builder.header("Content-Type", "application/json");
     }

@@ -58,7 +58,6 @@ import picocli.CommandLine.Parameters;
 public final class UpCommand extends Subcommand {
   private static final List<String> MODES = List.of("consensus", ClusterFile.PRIMARY_REPLICA);
   private static final int DEFAULT_NODES = 3;
-  static final int DEFAULT_BASE_PORT = 7400;
   private static final int MAX_NODES = 31;
 
   /** Matches the settings that have a different value on each node. */
@@ -124,8 +123,9 @@ public final class UpCommand extends Subcommand {
   @Option(
       names = "--etcd",
       description =
-          "Also serves etcd's v3 API, which requires consensus mode. Same as --set"
-              + " etcd.enabled=true; undo it with --unset etcd.enabled.")
+          "Also serves etcd's v3 API, which requires consensus mode. The ports are 2379, 2389 and"
+              + " so on, or with another --base-port the one after each node's HTTP port. Same as"
+              + " --set etcd.enabled=true; undo it with --unset etcd.enabled.")
   private boolean etcd;
 
   @Option(
@@ -338,7 +338,7 @@ public final class UpCommand extends Subcommand {
         nonVoters += requested - voters;
       }
     }
-    var port = basePort == null ? DEFAULT_BASE_PORT : basePort;
+    var port = basePort == null ? ClusterFile.DEFAULT_BASE_PORT : basePort;
     if (voters < 1 || nonVoters < 0 || voters + nonVoters > MAX_NODES) {
       throw usage(
           "a local cluster must have 1 to "

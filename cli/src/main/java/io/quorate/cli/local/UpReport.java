@@ -7,13 +7,12 @@ import io.quorate.harness.local.LocalNode;
 import io.quorate.harness.local.PendingRestarts;
 import io.quorate.harness.text.CliCommandName;
 import io.quorate.json.Json;
-import io.quorate.server.config.EtcdSettings;
 import io.quorate.server.config.IntendedRole;
 import io.quorate.server.security.CommandText;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
 
 /**
  * Prints the nodes that {@code quorate up} has started, and commands to try next.
@@ -28,6 +27,7 @@ record UpReport(ClusterFile file, Output output, boolean hasDataOption) {
               .add("nodes", file.nodes().stream().map(LocalNode::toJson).toList())
               .add("mirrors", file.mirrors().stream().map(LocalNode::toJson).toList())
               .add("endpoints", file.endpoints())
+              .add("etcd_endpoints", etcdUrls())
               .add("console_url", consoleUrl().orElse(null))
               .add("data_dir", file.directory().toString())
               .add("tls_dir", file.tls() ? file.certificates().path().toString() : null)
@@ -43,20 +43,18 @@ record UpReport(ClusterFile file, Output output, boolean hasDataOption) {
     }
     consoleUrl().ifPresent(url -> output.line("Console: " + url));
     output.text(pending.nodes().isEmpty() ? nextSteps() : restartAdvice(pending));
-    if ("true".equals(file.settings().get(EtcdSettings.ENABLED.name()))) {
+    if (!etcdUrls().isEmpty()) {
       output.line(pending.nodes().isEmpty() ? "Try etcd's API:" : "Then try etcd's API:");
       output.line("  " + etcdctl() + " put greeting hello");
     }
   }
 
-  /** Returns an etcdctl command line for the members that store data. */
+  private List<String> etcdUrls() {
+    return file.nodes().stream().flatMap(node -> file.etcdUrl(node).stream()).toList();
+  }
+
   private String etcdctl() {
-    var scheme = file.clientsUseTls() ? "https://" : "";
-    var command =
-        file.nodes().stream()
-            .filter(node -> node.intended() != IntendedRole.WITNESS)
-            .map(node -> scheme + node.grpc())
-            .collect(Collectors.joining(",", "etcdctl --endpoints ", ""));
+    var command = "etcdctl --endpoints " + String.join(",", etcdUrls());
     return file.adminTls().isPresent() ? command + " " + tlsOptions() : command;
   }
 
@@ -101,7 +99,7 @@ record UpReport(ClusterFile file, Output output, boolean hasDataOption) {
     var dataOption = hasDataOption ? " --data " + quote(file.directory()) : "";
     if (file.adminTls().isPresent()) return nextStepsWithTls(dataOption);
     var exportLine =
-        file.basePort() == UpCommand.DEFAULT_BASE_PORT
+        file.basePort() == ClusterFile.DEFAULT_BASE_PORT
             ? ""
             : "  export QUORATE_ENDPOINTS=" + String.join(",", file.endpoints()) + "\n";
     return "Try next:\n"

@@ -47,6 +47,8 @@ public record ClusterFile(
    */
   static final String ALLOW_BOOTSTRAP = "membership.allow_bootstrap";
 
+  public static final int DEFAULT_BASE_PORT = 7400;
+
   /** The difference between the first port of one node and the first port of the next node. */
   private static final int PORT_STRIDE = 10;
 
@@ -144,6 +146,22 @@ public record ClusterFile(
   /** Returns the base URL of a node's HTTP port. */
   public String httpUrl(LocalNode node) {
     return (clientsUseTls() ? "https://" : "http://") + node.http();
+  }
+
+  /** Returns a node's port for etcd's API, if any. A mirror opens it after a promotion. */
+  public Optional<Integer> etcdPort(LocalNode node) {
+    if (!"true".equals(settings.get("etcd.enabled")) || node.intended() == IntendedRole.WITNESS) {
+      return Optional.empty();
+    }
+    // Only one cluster of a machine can have etcd's usual port.
+    int offset = basePort == DEFAULT_BASE_PORT ? 2379 - DEFAULT_BASE_PORT : 3;
+    return Optional.of(node.basePort() + offset);
+  }
+
+  /** Returns the URL of a node's etcd port, or empty if it has none. */
+  public Optional<String> etcdUrl(LocalNode node) {
+    var scheme = clientsUseTls() ? "https://" : "http://";
+    return etcdPort(node).map(port -> scheme + LocalNode.HOST + ":" + port);
   }
 
   public String name() {

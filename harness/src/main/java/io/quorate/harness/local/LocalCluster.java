@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 /**
  * Starts, stops and tracks the node processes of a local cluster. Several commands may manage the
@@ -358,11 +359,11 @@ public final class LocalCluster {
    * port conflict leaves no files or processes behind.
    */
   public void requireFreePorts(List<LocalNode> nodes) {
-    nodes.forEach(LocalCluster::requireFreePorts);
+    nodes.forEach(this::requireFreePorts);
   }
 
-  private static void requireFreePorts(LocalNode node) {
-    for (int port : node.ports()) {
+  private void requireFreePorts(LocalNode node) {
+    for (int port : Stream.concat(node.ports().stream(), file.etcdPort(node).stream()).toList()) {
       if (!PortAllocator.isFree(port)) {
         var owner = TcpConnections.listener(port).map(LocalCluster::describeOwner).orElse("");
         throw HarnessException.failed(

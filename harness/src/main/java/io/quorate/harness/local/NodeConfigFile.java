@@ -94,6 +94,7 @@ public final class NodeConfigFile {
     } else {
       settings.put("members", members(cluster, node));
     }
+    cluster.etcdPort(node).ifPresent(port -> settings.put("listen.etcd_port", port.toString()));
     settings.put("preset", "lan");
     settings.put("insecure", "false");
     if (cluster.tls()) {

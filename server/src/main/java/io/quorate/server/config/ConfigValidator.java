@@ -1,6 +1,7 @@
 package io.quorate.server.config;
 
 import static io.quorate.server.config.NetworkSettings.ADVERTISE_HOST;
+import static io.quorate.server.config.NetworkSettings.ETCD_PORT;
 import static io.quorate.server.config.NetworkSettings.GRPC_PORT;
 import static io.quorate.server.config.NetworkSettings.HTTP_PORT;
 import static io.quorate.server.config.NetworkSettings.INSECURE;
@@ -135,8 +136,10 @@ final class ConfigValidator {
               + " the other nodes can reach");
     }
     Map<Integer, Setting<?>> ports = new HashMap<>();
-    for (Setting<Integer> key : List.of(GRPC_PORT, RAFT_PORT, HTTP_PORT)) {
-      Setting<?> other = areResolved(key) ? ports.putIfAbsent(get(key), key) : null;
+    boolean etcd = areResolved(EtcdSettings.ENABLED) && get(EtcdSettings.ENABLED);
+    for (Setting<Integer> key : List.of(GRPC_PORT, RAFT_PORT, HTTP_PORT, ETCD_PORT)) {
+      boolean used = areResolved(key) && (etcd || !key.equals(ETCD_PORT));
+      Setting<?> other = used ? ports.putIfAbsent(get(key), key) : null;
       if (other != null) {
         addProblem(key, other.name() + " uses the same port (" + settings.source(other) + ")");
       }

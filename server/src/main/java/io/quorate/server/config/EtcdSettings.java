@@ -12,7 +12,7 @@ public final class EtcdSettings {
           "etcd.enabled",
           SettingTypes.BOOLEAN,
           false,
-          "Whether to serve etcd's v3 API on the gRPC and HTTP ports. Requires consensus mode. Set"
+          "Whether to serve etcd's v3 API on listen.etcd_port. Requires consensus mode. Set"
               + " it on every member: a node serves the API only while the leader has the setting"
               + " too.");
 

@@ -28,7 +28,7 @@ public final class NetworkSettings {
               List.of(ReplicationSettings.PRIMARY_ADDRESS, MirrorSettings.UPSTREAMS),
               ReplicationSettings.PRIMARY_ADDRESS.name() + " or " + MirrorSettings.UPSTREAMS.name(),
               settings -> HostNames.defaultListenHost(firstContact(settings))),
-          "The address on which the gRPC, Raft and HTTP servers listen.");
+          "The address on which the gRPC, Raft, HTTP and etcd servers listen.");
 
   static final Setting<Integer> BASE_PORT =
       GROUP.constant(
@@ -46,6 +46,14 @@ public final class NetworkSettings {
   public static final Setting<Integer> HTTP_PORT =
       port("http", 2, "The port of the HTTP API for keys, health checks, metrics and status.");
 
+  public static final Setting<Integer> ETCD_PORT =
+      GROUP.constant(
+          "listen.etcd_port",
+          SettingTypes.PORT,
+          2379,
+          "The port of etcd's API, for gRPC and HTTP. It is open only while etcd.enabled is set and"
+              + " the member can serve.");
+
   public static final Setting<List<String>> HTTP_ALLOWED_HOSTS =
       GROUP.constant(
           "listen.http_allowed_hosts",
@@ -60,16 +68,16 @@ public final class NetworkSettings {
           "listen.max_connections",
           integer(1, 1_000_000),
           DEFAULT_CONNECTIONS.total(),
-          "The maximum number of client connections to the gRPC port, and to the HTTP port. An HTTP"
-              + " connection does not count while it serves a watch or waits for a lock. A small"
-              + " heap or limit on open files lowers the maximum.");
+          "The maximum number of client connections to the gRPC and etcd ports together, and to the"
+              + " HTTP port. A connection to the latter does not count while it serves a watch or"
+              + " waits for a lock. A small heap or limit on open files lowers the maximum.");
 
   static final Setting<Integer> MAX_CONNECTIONS_PER_CLIENT =
       GROUP.constant(
           "listen.max_connections_per_client",
           integer(1, 1_000_000),
           DEFAULT_CONNECTIONS.perClient(),
-          "The maximum number of those connections to each port from one IP address. Requests for"
+          "The maximum number of those connections from one IP address. Requests for"
               + " data on further connections are rejected with OVERLOADED.");
 
   static final Setting<String> ADVERTISE_HOST =

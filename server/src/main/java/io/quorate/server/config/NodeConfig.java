@@ -356,4 +356,11 @@ public final class NodeConfig {
   public String httpAddress() {
     return HostNames.address(advertiseHost(), get(NetworkSettings.HTTP_PORT));
   }
+
+  /** Returns the advertised address of etcd's API, or an empty string if it is off. */
+  public String etcdAddress() {
+    return get(EtcdSettings.ENABLED)
+        ? HostNames.address(advertiseHost(), get(NetworkSettings.ETCD_PORT))
+        : "";
+  }
 }

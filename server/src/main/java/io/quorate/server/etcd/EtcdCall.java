@@ -158,10 +158,6 @@ final class EtcdCall {
     return transport.isEncrypted();
   }
 
-  boolean isGateway() {
-    return transport.isHttp();
-  }
-
   /** Returns the executor that runs the call's tasks one at a time. They must not block. */
   Executor executor() {
     return transport.executor();

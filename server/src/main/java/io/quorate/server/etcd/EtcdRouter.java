@@ -1,9 +1,9 @@
 package io.quorate.server.etcd;
 
-import com.google.common.collect.ImmutableMap;
 import com.google.protobuf.Message;
 import io.quorate.server.admission.CallType;
 import io.quorate.server.admission.CallType.Kind;
+import io.quorate.server.api.Caller;
 import io.quorate.server.api.Priority;
 import io.quorate.server.rpc.RpcCall;
 import io.quorate.server.rpc.RpcMethod;
@@ -32,16 +32,15 @@ final class EtcdRouter implements RpcService {
   /** The size limit for requests that a stream keeps, that are urgent, or that are anonymous. */
   private static final int SMALL_REQUEST_BYTES = 64 << 10;
 
-  private static final EtcdRefusal UNKNOWN =
-      new EtcdRefusal("this method is not part of etcd " + EtcdProtocol.VERSION + "'s protocol");
-
   /** The implementation of a method. */
   interface Endpoint extends Function<EtcdCall, RpcStream<Message, ? extends Message>> {}
 
   private final Map<String, RpcMethod> methods = new HashMap<>();
   private final BiConsumer<Endpoint, RpcCall> server;
+  private final EtcdPages pages;
 
-  EtcdRouter(BiConsumer<Endpoint, RpcCall> server) {
+  EtcdRouter(BiConsumer<Endpoint, RpcCall> server, EtcdPages pages) {
+    this.pages = pages;
     this.server = server;
     EtcdProtocol.METHODS.forEach((name, method) -> {
       var refusal = RpcMethod.refusing(EtcdProtocol.refusal(name));
@@ -51,15 +50,12 @@ final class EtcdRouter implements RpcService {
 
   @Override
   public @Nullable RpcMethod find(String nameOrPath) {
-    RpcMethod method = methods.get(nameOrPath);
-    return method != null ? method : UNKNOWN.find(nameOrPath);
+    return methods.get(nameOrPath);
   }
 
   @Override
-  public @Nullable Map<String, String> document(String path) {
-    return path.equals("/version")
-        ? ImmutableMap.of("etcdserver", EtcdProtocol.VERSION, "etcdcluster", "3.5.0")
-        : null;
+  public @Nullable Page get(String path, List<String> query, Caller caller) {
+    return pages.get(path, query, caller);
   }
 
   /** Adds a method that replies promptly. A node that stops lets its calls complete. */

@@ -52,7 +52,7 @@ record EtcdStatus(Admission admission) {
         : CompletableFuture.completedFuture(members(call, true));
   }
 
-  /** Lists the members, with client URLs for the protocol that the caller is using. */
+  /** Lists the members, with the scheme that the caller is using. */
   private static MemberListResponse members(EtcdCall call, boolean authenticated) {
     EtcdMember self = call.member();
     Membership membership = self.raft.membership();
@@ -66,8 +66,8 @@ record EtcdStatus(Admission admission) {
               .addMembersBuilder()
               .setID(EtcdMember.id(peer.id()))
               .setIsLearner(!membership.voters().contains(peer.id()));
-      String address = call.isGateway() ? peer.http() : peer.grpc();
-      if (!address.isEmpty() && !self.isWitness.test(peer.id())) {
+      String address = self.addressOf(peer);
+      if (!address.isEmpty()) {
         member.addClientURLs(scheme + address);
       }
       if (authenticated) {

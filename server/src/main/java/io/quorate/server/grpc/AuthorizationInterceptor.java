@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * Passes every call of the native API to {@link Admission}, before the service or its placeholder
  * sees the call. A method without a rule is denied, even while access control is off. The Node and
  * LogShipping services and full syncs are exempt, because they check the certificate of a node or
- * mirror instead. An {@code RpcService} admits its calls itself, for both ports.
+ * mirror instead. An {@code RpcService} admits its calls itself, for gRPC and HTTP.
  *
  * @param adminRules returns the rule of an administrative method, given its full name
  */

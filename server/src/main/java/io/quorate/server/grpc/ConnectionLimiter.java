@@ -1,8 +1,11 @@
 package io.quorate.server.grpc;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.Attributes;
 import io.grpc.ServerCall;
+import io.grpc.Grpc;
 import io.grpc.netty.shaded.io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
@@ -13,6 +16,8 @@ import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.channel.socket.SocketChannel;
+import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
@@ -20,9 +25,11 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import io.grpc.netty.shaded.io.netty.util.AsciiString;
 import io.quorate.server.admission.FileDescriptorBudget;
 import io.quorate.server.rpc.GrpcTls;
+import io.quorate.server.rpc.HttpSocket;
 import io.quorate.server.security.PortGuard;
 import io.quorate.server.security.TlsContextCache;
 import io.quorate.server.security.TransportSecurity;
+import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -30,8 +37,10 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,62 +51,108 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>At the connection limit, a new connection replaces the one that has had no open call for the
  * longest time. Refusing it instead would lock out members and operators.
+ *
+ * <p>A port that also serves HTTP/1.1 tells the protocols apart by their first decrypted bytes.
  */
 final class ConnectionLimiter implements ProtocolNegotiator {
   /** The idle connections that may exceed the limit, so that new ones have time to start a call. */
   private static final int SPARE_CONNECTIONS = 64;
 
   private static final Attributes.Key<Runnable> CLOSER = Attributes.Key.create("closer");
+  private static final ByteBuffer HTTP2_PREFACE_START = US_ASCII.encode("PRI");
+
+  private static final String HTTP_TLS_REQUIRED =
+      "HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Length: 37\r\n\r\n"
+          + "this port requires TLS; use https://\n";
+
+  /** The receiver of a port's HTTP/1.1 connections, and the limit toward which they count. */
+  record Http(Consumer<HttpSocket> server, ConnectionSlots slots) {}
 
   private final ProtocolNegotiator plaintext = InternalProtocolNegotiators.serverPlaintext();
   private final FileDescriptorBudget files;
   private final PortGuard guard;
   private final TlsContextCache<SslContext> contexts;
-  private final int maxConnections;
+  private final Connections connections;
+  private final @Nullable Http http;
 
-  /** The open connections, each represented by the action that closes it. */
-  @GuardedBy("this")
-  private final Set<Runnable> open = new HashSet<>();
-
-  @GuardedBy("this")
-  private final SequencedSet<Runnable> idle = new LinkedHashSet<>();
+  /** This port's part of the {@link #connections}. */
+  private final Set<Runnable> own = ConcurrentHashMap.newKeySet();
 
   ConnectionLimiter(FileDescriptorBudget files, TransportSecurity security, int maxConnections) {
-    this.maxConnections = maxConnections;
+    this.connections = new Connections(maxConnections);
     this.files = files;
+    this.http = null;
     this.guard = new PortGuard("gRPC", security);
-    this.contexts = GrpcTls.serverContexts(security);
+    this.contexts = GrpcTls.serverContexts(security, "h2");
   }
 
-  /** Registers a new connection, and returns the one that it replaces. */
-  private synchronized Optional<Runnable> onOpened(Runnable connection) {
-    open.add(connection);
-    idle.add(connection);
-    return open.size() > maxConnections && idle.size() > SPARE_CONNECTIONS
-        ? Optional.of(idle.removeFirst())
-        : Optional.empty();
+  /** Creates the limiter of a port that also serves HTTP/1.1, and shares another port's limit. */
+  ConnectionLimiter(ConnectionLimiter other, String name, TransportSecurity security, Http http) {
+    this.connections = other.connections;
+    this.files = other.files;
+    this.http = http;
+    this.guard = new PortGuard(name, security);
+    // HTTP clients offer both protocols, whereas gRPC clients offer only h2.
+    this.contexts = GrpcTls.serverContexts(security, "http/1.1", "h2");
   }
 
-  private synchronized void setIdle(Runnable connection, boolean isIdle) {
-    if (isIdle && open.contains(connection)) {
+  /** The open connections, each represented by the action that closes it. */
+  private static final class Connections {
+    private final int max;
+
+    @GuardedBy("this")
+    private final Set<Runnable> open = new HashSet<>();
+
+    @GuardedBy("this")
+    private final SequencedSet<Runnable> idle = new LinkedHashSet<>();
+
+    Connections(int max) {
+      this.max = max;
+    }
+
+    /** Registers a new connection, and returns the one that it replaces. */
+    synchronized Optional<Runnable> onOpened(Runnable connection) {
+      open.add(connection);
       idle.add(connection);
-    } else {
+      return open.size() > max && idle.size() > SPARE_CONNECTIONS
+          ? Optional.of(idle.removeFirst())
+          : Optional.empty();
+    }
+
+    synchronized void setIdle(Runnable connection, boolean isIdle) {
+      if (isIdle && open.contains(connection)) {
+        idle.add(connection);
+      } else {
+        idle.remove(connection);
+      }
+    }
+
+    synchronized boolean isIdle(Runnable connection) {
+      return idle.contains(connection);
+    }
+
+    synchronized void onClosed(Runnable connection) {
+      open.remove(connection);
       idle.remove(connection);
     }
   }
 
-  private synchronized void onClosed(Runnable connection) {
-    open.remove(connection);
-    idle.remove(connection);
+  /** Closes the sockets of this port's connections, without waiting. */
+  void closeConnections() {
+    own.forEach(Runnable::run);
   }
 
-  /** Closes the sockets of all connections, without waiting. */
-  void closeConnections() {
-    List<Runnable> connections;
-    synchronized (this) {
-      connections = List.copyOf(open);
-    }
-    connections.forEach(Runnable::run);
+  void closeIdleConnections() {
+    own.stream().filter(connections::isIdle).forEach(Runnable::run);
+  }
+
+  private boolean waitsForClient() {
+    return http != null || guard.waitsForClient();
+  }
+
+  private static boolean startsLikeHttp2(ByteBuf data) {
+    return data.nioBuffer(data.readerIndex(), Math.min(3, data.readableBytes()))
+        .equals(HTTP2_PREFACE_START);
   }
 
   /** Returns the action that closes the socket of a call on etcd's port. */
@@ -150,7 +205,7 @@ final class ConnectionLimiter implements ProtocolNegotiator {
             var _ = context.close();
           };
       connection = guard.onAccepted(context.channel().remoteAddress(), close);
-      if (guard.waitsForClient()) {
+      if (waitsForClient()) {
         long timeoutMs = PortGuard.HANDSHAKE_TIMEOUT.toMillis();
         timeout =
             context.executor().schedule(connection::onTimeout, timeoutMs, TimeUnit.MILLISECONDS);
@@ -158,7 +213,8 @@ final class ConnectionLimiter implements ProtocolNegotiator {
         start(context, plaintext);
       }
       grpc.connection().addListener(new CallListener());
-      onOpened(close).ifPresent(Runnable::run);
+      own.add(close);
+      connections.onOpened(close).ifPresent(Runnable::run);
       files.onAccepted(FileDescriptorBudget.Caller.CLIENT, close);
       var _ =
           context
@@ -167,13 +223,14 @@ final class ConnectionLimiter implements ProtocolNegotiator {
               .addListener(_ -> {
                 stopWaiting();
                 connection.onClosed();
-                onClosed(close);
+                own.remove(close);
+                connections.onClosed(close);
               });
     }
 
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
-      if (guard.waitsForClient() && event instanceof ProtocolNegotiationEvent) {
+      if (waitsForClient() && event instanceof ProtocolNegotiationEvent) {
         negotiation = event;
       } else {
         context.fireUserEventTriggered(event);
@@ -189,15 +246,23 @@ final class ConnectionLimiter implements ProtocolNegotiator {
           handOver(context, data);
         }
         case START_PLAINTEXT -> {
-          if (guard.waitsForClient()) {
-            start(context, plaintext);
+          if (http != null) {
+            context.pipeline().addAfter(context.name(), null, new ProtocolSwitch(http));
+          } else {
+            if (waitsForClient()) {
+              start(context, plaintext);
+            }
+            stopWaiting();
           }
-          stopWaiting();
           handOver(context, data);
         }
         case REQUIRE_TLS -> {
+          ByteBuffer refusal =
+              http == null || startsLikeHttp2(data)
+                  ? PortGuard.tlsRequiredFrames()
+                  : US_ASCII.encode(HTTP_TLS_REQUIRED);
           data.release();
-          var _ = context.writeAndFlush(Unpooled.wrappedBuffer(PortGuard.tlsRequiredFrames()));
+          var _ = context.writeAndFlush(Unpooled.wrappedBuffer(refusal));
         }
         case DISCARD -> data.release();
       }
@@ -215,13 +280,23 @@ final class ConnectionLimiter implements ProtocolNegotiator {
     }
 
     private void startTls(ChannelHandlerContext context) {
-      start(context, InternalProtocolNegotiators.serverTls(contexts.current()));
+      if (http == null) {
+        start(context, InternalProtocolNegotiators.serverTls(contexts.current()));
+      } else {
+        // gRPC's own handler would reject clients without ALPN.
+        context.pipeline().addAfter(context.name(), null, new ProtocolSwitch(http));
+        context
+            .pipeline()
+            .addAfter(context.name(), null, contexts.current().newHandler(context.alloc()));
+      }
       SslHandler tls = context.pipeline().get(SslHandler.class);
       var _ =
           tls.handshakeFuture()
               .addListener(handshake -> {
                 if (handshake.isSuccess()) {
-                  stopWaiting();
+                  if (http == null) {
+                    stopWaiting();
+                  }
                   connection.onHandshakeSucceeded(tls.engine().getSession());
                 } else {
                   connection.onHandshakeFailed(handshake.cause());
@@ -242,15 +317,53 @@ final class ConnectionLimiter implements ProtocolNegotiator {
       }
     }
 
+    /** Replaces itself with gRPC's handlers or with an {@link HttpSocket}. */
+    private final class ProtocolSwitch extends ByteToMessageDecoder {
+      private final Http target;
+
+      ProtocolSwitch(Http target) {
+        this.target = target;
+      }
+
+      @Override
+      protected void decode(ChannelHandlerContext context, ByteBuf data, List<Object> unused) {
+        if (data.readableBytes() < HTTP2_PREFACE_START.remaining()) {
+          return;
+        }
+        stopWaiting();
+        if (startsLikeHttp2(data)) {
+          SslHandler tls = context.pipeline().get(SslHandler.class);
+          var attributes = Attributes.newBuilder();
+          if (tls != null) {
+            attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, tls.engine().getSession());
+          }
+          negotiation =
+              InternalProtocolNegotiationEvent.withAttributes(
+                  InternalProtocolNegotiationEvent.getDefault(), attributes.build());
+          start(context, plaintext);
+        } else {
+          var socket =
+              new HttpSocket(
+                  (SocketChannel) context.channel(),
+                  target.slots.newSlot(),
+                  idle -> connections.setIdle(close, idle),
+                  close);
+          context.pipeline().addAfter(context.name(), null, socket);
+          target.server.accept(socket);
+        }
+        context.pipeline().remove(this);
+      }
+    }
+
     private final class CallListener extends Http2ConnectionAdapter {
       @Override
       public void onStreamActive(Http2Stream stream) {
-        setIdle(close, false);
+        connections.setIdle(close, false);
       }
 
       @Override
       public void onStreamClosed(Http2Stream stream) {
-        setIdle(close, grpc.connection().numActiveStreams() == 0);
+        connections.setIdle(close, grpc.connection().numActiveStreams() == 0);
       }
     }
   }

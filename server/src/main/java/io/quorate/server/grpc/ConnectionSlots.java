@@ -24,6 +24,10 @@ final class ConnectionSlots extends ServerTransportFilter {
     this.unsent = admission.process().unsentEvents();
   }
 
+  ClientLimiter.Slot newSlot() {
+    return limiter.newSlot();
+  }
+
   static SendBudget budgetOf(ServerCall<?, ?> call) {
     return Objects.requireNonNull(call.getAttributes().get(BUDGET));
   }

@@ -300,11 +300,6 @@ final class GrpcRpcCall extends RpcCall {
   }
 
   @Override
-  public boolean isHttp() {
-    return false;
-  }
-
-  @Override
   public boolean isEncrypted() {
     return call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION) != null;
   }

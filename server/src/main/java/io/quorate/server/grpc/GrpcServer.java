@@ -2,11 +2,13 @@ package io.quorate.server.grpc;
 
 import com.google.common.collect.Multimaps;
 import io.grpc.BindableService;
+import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
 import io.grpc.ServerInterceptor;
+import io.grpc.ServerMethodDefinition;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
@@ -25,6 +27,8 @@ import io.quorate.server.config.RequestSettings;
 import io.quorate.server.rpc.CallerInterceptor;
 import io.quorate.server.rpc.GroupIdentityInterceptor;
 import io.quorate.server.rpc.GrpcErrorMapper;
+import io.quorate.server.rpc.HttpSocket;
+import io.quorate.server.rpc.RpcMethod;
 import io.quorate.server.rpc.RpcService;
 import io.quorate.server.security.PeerVerifier;
 import io.quorate.server.security.TransportSecurity;
@@ -37,6 +41,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -61,6 +67,12 @@ public final class GrpcServer {
   private final GrpcErrorMapper errors;
   private final Server server;
   private final ConnectionLimiter limiter;
+  private final ConnectionSlots slots;
+  private final TransportSecurity security;
+
+  /** Returns a builder with the settings that all ports share. */
+  private final IntFunction<NettyServerBuilder> builders;
+
   private final ServiceRegistry registry;
   private final GroupIdentityInterceptor groupHeader;
 
@@ -116,19 +128,31 @@ public final class GrpcServer {
     ProcessResources process = admission.process();
     this.limiter =
         new ConnectionLimiter(process.files(), security, admission.grpcConnections().total());
-    NettyServerBuilder builder =
-        NettyServerBuilder.forAddress(new InetSocketAddress(host, port))
+    this.security = security;
+    this.slots = new ConnectionSlots(admission);
+    this.builders = number -> newBuilder(number, messageBytes, admission, interceptors);
+    this.server =
+        builders
+            .apply(port)
             .protocolNegotiator(limiter)
-            .addTransportFilter(new ConnectionSlots(admission))
             .fallbackHandlerRegistry(registry)
-            .addStreamTracerFactory(InboundMemoryLimit.factory(process.grpcBuffers()))
+            .addService(ProtoReflectionServiceV1.newInstance())
+            .build();
+    health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, ServingStatus.NOT_SERVING);
+  }
+
+  private NettyServerBuilder newBuilder(
+      int number, int messageBytes, Admission admission, List<ServerInterceptor> interceptors) {
+    NettyServerBuilder builder =
+        NettyServerBuilder.forAddress(new InetSocketAddress(host, number))
+            .addTransportFilter(slots)
+            .addStreamTracerFactory(InboundMemoryLimit.factory(admission.process().grpcBuffers()))
             // The interceptor that is added last sees a call first.
             .intercept(groupHeader)
             .intercept(new AuthorizationInterceptor(admission, errors, registry::adminRule))
             .intercept(new CallerInterceptor(security))
             .intercept(new InboundMemoryLimit.ReleaseOnDelivery())
             .addService(health.getHealthService())
-            .addService(ProtoReflectionServiceV1.newInstance())
             .executor(Runnable::run)
             .callExecutor(new ExecutorByService())
             .maxInboundMessageSize(messageBytes + MESSAGE_SLACK_BYTES)
@@ -140,8 +164,7 @@ public final class GrpcServer {
             .keepAliveTime(10, TimeUnit.SECONDS)
             .keepAliveTimeout(5, TimeUnit.SECONDS);
     interceptors.forEach(builder::intercept);
-    this.server = builder.build();
-    health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, ServingStatus.NOT_SERVING);
+    return builder;
   }
 
   /**
@@ -158,11 +181,6 @@ public final class GrpcServer {
         .asMap()
         .values()
         .forEach(all -> add(new AdminService(List.copyOf(all), node, new UnaryReplies(errors))));
-  }
-
-  /** Serves an additional protocol, which {@link #suspend} does not affect. */
-  public void extend(RpcService service) {
-    registry.extend(service);
   }
 
   /** Registers a service behind the check of node certificates, which every call must pass. */
@@ -225,14 +243,6 @@ public final class GrpcServer {
         .forEach(service -> health.setStatus(service.getServiceDescriptor().getName(), status));
   }
 
-  /** Closes the port, and tells the clients to start new calls elsewhere. Open calls continue. */
-  public void stopAccepting() {
-    if (!server.isShutdown()) {
-      health.enterTerminalState();
-      server.shutdown();
-    }
-  }
-
   /**
    * Shuts the server down gracefully: rejects new calls, blocks for up to {@code grace} while
    * in-flight calls finish, and then cancels the rest. Long-lived streams must be closed beforehand
@@ -242,7 +252,12 @@ public final class GrpcServer {
     if (blockingExecutor.isShutdown()) {
       return;
     }
-    stopAccepting();
+    health.enterTerminalState();
+    stop(server.shutdown(), limiter, grace);
+    blockingExecutor.shutdown();
+  }
+
+  private static void stop(Server server, ConnectionLimiter limiter, Duration grace) {
     try {
       if (!server.awaitTermination(grace.toMillis(), TimeUnit.MILLISECONDS)) {
         LOG.debug(
@@ -259,7 +274,59 @@ public final class GrpcServer {
       server.shutdownNow();
       Thread.currentThread().interrupt();
     }
-    blockingExecutor.shutdown();
+  }
+
+  /**
+   * A further port, which serves an {@link RpcService} and hands HTTP/1.1 connections to another
+   * server. It shares the limits of the gRPC port, and can be reopened. Not thread-safe.
+   */
+  public final class SharedPort {
+    /** How long clients have to read the responses that are complete when the port closes. */
+    private static final Duration GRACE = Duration.ofSeconds(1);
+
+    private final ConnectionLimiter connections;
+    private final NettyServerBuilder builder;
+    private @Nullable Server current;
+
+    private SharedPort(String name, int number, RpcService service, Consumer<HttpSocket> http) {
+      this.connections =
+          new ConnectionLimiter(limiter, name, security, new ConnectionLimiter.Http(http, slots));
+      this.builder =
+          builders
+              .apply(number)
+              .protocolNegotiator(connections)
+              // HTTP/1.1 connections never complete gRPC's handshake. The limiter has a timeout.
+              .handshakeTimeout(Long.MAX_VALUE, TimeUnit.MILLISECONDS)
+              .fallbackHandlerRegistry(
+                  new HandlerRegistry() {
+                    @Override
+                    public @Nullable ServerMethodDefinition<?, ?> lookupMethod(
+                        String method, @Nullable String authority) {
+                      RpcMethod found = method.startsWith("/") ? null : service.find(method);
+                      return found == null ? null : GrpcRpcCall.bind(method, found);
+                    }
+                  });
+    }
+
+    public void open() throws IOException {
+      current = builder.build().start();
+    }
+
+    /** Closes the listener, and tells the clients to start new calls elsewhere. */
+    public void stopAccepting() {
+      Objects.requireNonNull(current).shutdown();
+    }
+
+    /** Closes the remaining connections after {@link #stopAccepting}. Blocks briefly. */
+    public void close() {
+      connections.closeIdleConnections();
+      stop(Objects.requireNonNull(current), connections, GRACE);
+    }
+  }
+
+  /** Creates a port that log messages call {@code name}, without opening it. */
+  public SharedPort share(String name, int number, RpcService service, Consumer<HttpSocket> http) {
+    return new SharedPort(name, number, service, http);
   }
 
   private final class ExecutorByService implements ServerCallExecutorSupplier {

@@ -23,8 +23,6 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.peer.SnapshotRequester.Kind;
 import io.quorate.server.rpc.GroupIdentityInterceptor;
 import io.quorate.server.rpc.GrpcErrorMapper;
-import io.quorate.server.rpc.RpcMethod;
-import io.quorate.server.rpc.RpcService;
 import io.quorate.server.security.Rule;
 import java.util.List;
 import java.util.Map;
@@ -51,7 +49,6 @@ final class ServiceRegistry extends HandlerRegistry {
   private final GrpcErrorMapper errors;
   private final Supplier<String> unavailableReason;
   private volatile boolean suspended;
-  private volatile RpcService extension = RpcService.NONE;
 
   /**
    * Creates an empty registry.
@@ -119,10 +116,6 @@ final class ServiceRegistry extends HandlerRegistry {
     return call == null ? null : call.rule();
   }
 
-  void extend(RpcService service) {
-    extension = service;
-  }
-
   boolean isNonBlocking(@Nullable String service) {
     return service != null && nonBlocking.contains(service);
   }
@@ -139,8 +132,7 @@ final class ServiceRegistry extends HandlerRegistry {
     ServerServiceDefinition service =
         name == null || (suspended && !isAlwaysServed(name, method)) ? null : services.get(name);
     if (service == null) {
-      RpcMethod other = method.startsWith("/") ? null : extension.find(method);
-      return other == null ? rejectingMethods.get(method) : GrpcRpcCall.bind(method, other);
+      return rejectingMethods.get(method);
     }
     ServerMethodDefinition<?, ?> found = service.getMethod(method);
     return found != null && suspended && SnapshotsGrpc.SERVICE_NAME.equals(name)

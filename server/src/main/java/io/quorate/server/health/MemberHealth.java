@@ -42,13 +42,29 @@ public record MemberHealth(
     return notServingReason().or(() -> reason(FaultKind.BLOCKED)).or(this::readProblem);
   }
 
-  public Optional<String> notServingReason() {
+  /** Like {@link #notReadyReason}, but a linearizable read must also have nothing to wait for. */
+  public Optional<String> notCaughtUpReason() {
+    return notReadyReason()
+        .or(() -> Optional.of("this node is catching up").filter(_ -> !monitor.reads().isPrompt()));
+  }
+
+  /** Returns why this member's data is unusable or being replaced. Lag is not such a reason. */
+  public Optional<String> noDataReason() {
+    return closedReason()
+        .or(() -> Optional.of("a full sync is in progress").filter(_ -> fetcher.isFetching()));
+  }
+
+  private Optional<String> closedReason() {
     String halted = state.haltReason();
-    if (halted != null) {
-      return Optional.of(halted);
-    }
-    if (!state.isOpen()) {
-      return Optional.of(supervisor.stopReason().orElse("the state is being opened or replaced"));
+    return halted != null || state.isOpen()
+        ? Optional.ofNullable(halted)
+        : Optional.of(supervisor.stopReason().orElse("the state is being opened or replaced"));
+  }
+
+  public Optional<String> notServingReason() {
+    Optional<String> closed = closedReason();
+    if (closed.isPresent()) {
+      return closed;
     }
     if (replicator.leadership().role() == Role.NONE) {
       return Optional.of("not a running member yet");

@@ -22,12 +22,16 @@ public final class ReadProbe {
   /** How long a node stays ready without a read, in addition to five election timeouts. */
   private static final Duration ELECTION_GRACE = Duration.ofSeconds(3);
 
+  /** The longest wait for the applied index with which a read counts as prompt. */
+  private static final Duration PROMPT_WAIT = Duration.ofMillis(250);
+
   private final Supplier<CompletableFuture<ConfirmedReadIndex>> readIndex;
   private final Function<ConfirmedReadIndex, CompletableFuture<?>> awaitApplied;
   private final Duration grace;
   private CompletableFuture<?> request = CompletableFuture.completedFuture(null);
   private volatile long confirmedNanos = System.nanoTime();
   private volatile long readNanos = confirmedNanos;
+  private volatile long promptNanos = confirmedNanos - Duration.ofDays(1).toNanos();
   private volatile boolean hasRead;
   private volatile boolean hasCaughtUp;
 
@@ -60,13 +64,17 @@ public final class ReadProbe {
           }
           failure = "";
           confirmedNanos = startNanos;
+          long waitNanos = System.nanoTime();
           NodeThreads.watch(
-              awaitApplied.apply(point).thenRun(() -> onApplied(startNanos, timeout)));
+              awaitApplied.apply(point).thenRun(() -> onApplied(startNanos, waitNanos, timeout)));
         });
   }
 
-  private synchronized void onApplied(long startNanos, Duration timeout) {
+  private synchronized void onApplied(long startNanos, long waitNanos, Duration timeout) {
     hasCaughtUp = true;
+    if (since(waitNanos).compareTo(PROMPT_WAIT) <= 0) {
+      promptNanos = waitNanos;
+    }
     if (since(startNanos).compareTo(timeout) <= 0 && startNanos - readNanos > 0) {
       readNanos = startNanos;
       hasRead = true;
@@ -81,6 +89,11 @@ public final class ReadProbe {
   /** Returns whether this node has applied any read index since it started, however late. */
   boolean hasCaughtUp() {
     return hasCaughtUp;
+  }
+
+  /** Returns whether one of the last two probes had hardly any entries to wait for. */
+  boolean isPrompt() {
+    return since(promptNanos).compareTo(PeerLinks.INTERVAL.multipliedBy(2)) <= 0;
   }
 
   boolean isFailing() {

@@ -14,6 +14,7 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.server.handler.ErrorHandler;
 import org.eclipse.jetty.util.Callback;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Jetty handler that starts an {@link HttpRequestExchange} for each request and counts
@@ -27,7 +28,9 @@ final class ExchangeHandler extends Handler.Abstract.NonBlocking {
   private final KvRequestExecutor requests;
   private final LeaderRedirects redirects;
   private final AtomicInteger inFlight = new AtomicInteger();
-  volatile RpcService extension = RpcService.NONE;
+
+  /** If set before the server starts, this service replaces the routes and the console. */
+  @Nullable RpcService gateway;
 
   ExchangeHandler(
       Router router,
@@ -57,8 +60,10 @@ final class ExchangeHandler extends Handler.Abstract.NonBlocking {
       return true;
     }
     HttpRequestExchange exchange = begin(request, response, callback);
-    if (config.security().mode().acceptsPlaintext() || exchange.tlsSession() != null) {
-      exchange.run(router, console, extension);
+    if (gateway != null) {
+      exchange.run(gateway);
+    } else if (config.security().mode().acceptsPlaintext() || exchange.tlsSession() != null) {
+      exchange.run(router, console);
     } else {
       exchange.fail(
           new HttpException(

@@ -12,13 +12,14 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.http.route.ApiJson;
 import io.quorate.server.http.route.DisconnectMonitor;
-import io.quorate.server.http.route.HttpConnectionLimit;
 import io.quorate.server.http.route.HttpException;
 import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.rpc.ReplyTail;
+import io.quorate.server.rpc.HttpSocket;
 import io.quorate.server.rpc.RpcCall;
 import io.quorate.server.rpc.RpcException;
 import io.quorate.server.rpc.RpcMethod;
+import io.quorate.server.security.Rule;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -108,6 +109,11 @@ final class GatewayCall extends RpcCall {
     } catch (HttpException e) {
       throw toRpcException(e);
     }
+    if (method.type().rule() != Rule.PUBLIC) {
+      HttpSocket socket = Objects.requireNonNull(GatewayServer.socketOf(request));
+      socket.setIdle(false);
+      Request.addCompletionListener(request, _ -> socket.setIdle(true));
+    }
     memory.transferTo(ticket().client());
     var body = exchange.readBody(ticket(), method.maxRequestBytes(), InvocationType.BLOCKING);
     bodyRead = body.thenAcceptAsync(this::parse, executor());
@@ -147,13 +153,10 @@ final class GatewayCall extends RpcCall {
   }
 
   private void beginLongRequest() {
-    HttpConnectionLimit.of(request)
-        .exempt(
-            request,
-            method.isStreaming()
-                ? HttpConnectionLimit.LongRequest.WATCH
-                : HttpConnectionLimit.LongRequest.LOCK_WAIT);
-    EndPoint client = client();
+    
+
+  EndPoint client = client();
+    
     Request.addCompletionListener(
         request,
         _ -> {
@@ -329,11 +332,6 @@ final class GatewayCall extends RpcCall {
   @Override
   public @Nullable String metadata(String name) {
     return request.getHeaders().get(name.equals("authorization") ? name : "Grpc-Metadata-" + name);
-  }
-
-  @Override
-  public boolean isHttp() {
-    return true;
   }
 
   @Override

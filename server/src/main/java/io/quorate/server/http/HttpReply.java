@@ -41,18 +41,17 @@ record HttpReply(
    */
   static HttpReply of(int status, Object content, LongConsumer reserve) {
     return switch (content) {
-      case String text ->
-          new HttpReply(
-              status,
-              Map.of(),
-              METRICS,
-              List.of(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8))),
-              null);
+      case String text -> text(status, METRICS, text);
       case EventSource events ->
           new HttpReply(status, UNBUFFERED, EventStreamWriter.MEDIA_TYPE, List.of(), events);
       case WithStatus fields -> json(fields.status(), Map.of(), fields, reserve);
       default -> json(status, Map.of(), content, reserve);
     };
+  }
+
+  static HttpReply text(int status, String type, String text) {
+    var body = ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
+    return new HttpReply(status, Map.of(), type, List.of(body), null);
   }
 
   static HttpReply json(int status, Map<String, String> headers, Object fields) {

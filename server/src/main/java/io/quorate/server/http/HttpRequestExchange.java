@@ -1,5 +1,6 @@
 package io.quorate.server.http;
 
+import com.google.common.base.Splitter;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.TraceContext;
@@ -27,6 +28,7 @@ import io.quorate.server.http.route.IdempotencyHeader;
 import io.quorate.server.http.route.KvRequestExecutor;
 import io.quorate.server.http.route.Route;
 import io.quorate.server.rpc.AsyncCalls;
+import io.quorate.server.rpc.HttpSocket;
 import io.quorate.server.rpc.RpcMethod;
 import io.quorate.server.rpc.RpcService;
 import io.quorate.server.security.AuditParameters;
@@ -35,6 +37,7 @@ import io.quorate.server.security.CommandText;
 import io.quorate.server.security.Rule;
 import java.nio.ByteBuffer;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -109,7 +112,27 @@ final class HttpRequestExchange {
     this.scheduler = request.getComponents().getScheduler();
   }
 
-  void run(Router router, ConsoleFiles console, RpcService extension) {
+  /** Serves a request to a {@link GatewayServer}. */
+  void run(RpcService service) {
+    request.addIdleTimeoutListener(_ -> false);
+    String path = request.getHttpURI().getPath();
+    RpcMethod rpc = path.startsWith("/") ? service.find(path) : null;
+    if (rpc != null) {
+      new GatewayCall(rpc, this, config, memory, response, callback).open();
+      return;
+    }
+    String query = Objects.requireNonNullElse(request.getHttpURI().getQuery(), "");
+    respondInPool(() -> {
+      RpcService.Page page = service.get(path, Splitter.on('&').splitToList(query), caller());
+      if (page == null) {
+        throw new HttpException(404, ErrorCode.NOT_FOUND, "no endpoint at " + path);
+      }
+      return CompletableFuture.completedFuture(
+          HttpReply.text(page.status(), page.type(), page.body()));
+    });
+  }
+
+  void run(Router router, ConsoleFiles console) {
     // Ignore Jetty's idle timeout while the request is being handled. Handlers have their own
     // deadlines, which may be longer.
     request.addIdleTimeoutListener(_ -> false);
@@ -120,16 +143,6 @@ final class HttpRequestExchange {
       if (ConsoleFiles.owns(path)) {
         respondInPool(() ->
             CompletableFuture.completedFuture(console.get(method, path, request.getHeaders())));
-        return;
-      }
-      Map<String, String> document = extension.document(path);
-      if (document != null) {
-        finish(HttpReply.json(200, Map.of(), document));
-        return;
-      }
-      RpcMethod rpc = extension.find(path);
-      if (rpc != null) {
-        new GatewayCall(rpc, this, config, memory, response, callback).open();
         return;
       }
       match = router.find(method, path);
@@ -212,7 +225,11 @@ final class HttpRequestExchange {
       return; // HttpWarmup uses no socket.
     }
     try {
-      HttpConnectionLimit.of(request).admit(request, host);
+      if (GatewayServer.socketOf(request) instanceof HttpSocket socket) {
+        socket.admit(host);
+      } else {
+        HttpConnectionLimit.of(request).admit(request, host);
+      }
     } catch (LimitExceededException e) {
       responseHeaders.put("Connection", "close");
       throw e;
@@ -334,6 +351,9 @@ final class HttpRequestExchange {
 
   /** Returns the connection's TLS session, or null for a plaintext connection. */
   @Nullable SSLSession tlsSession() {
+    if (GatewayServer.socketOf(request) instanceof HttpSocket socket) {
+      return socket.tlsSession();
+    }
     return request.getConnectionMetaData().getConnection().getEndPoint()
             instanceof SslConnection.SslEndPoint encrypted
         ? encrypted.getSslConnection().getSSLEngine().getSession()
@@ -416,6 +436,9 @@ final class HttpRequestExchange {
     responseHeaders.forEach(response.getHeaders()::put);
     reply.headers().forEach(response.getHeaders()::put);
     response.getHeaders().put(HttpHeader.CONTENT_TYPE, reply.type());
+    if (GatewayServer.socketOf(request) instanceof HttpSocket socket && socket.isClosing()) {
+      response.getHeaders().put(HttpHeader.CONNECTION, "close");
+    }
     EventSource events = reply.events();
     if (events == null) {
       sendBody(reply);

@@ -60,6 +60,7 @@ public final class HttpServer implements AutoCloseable {
   private final WatchRoutes watches = new WatchRoutes();
   private final BiFunction<HttpConfig, KvRequestExecutor, ExchangeHandler> newHandler;
   private final ExchangeHandler exchanges;
+  private final KvRequestExecutor requests;
   private @Nullable JettyListener listener;
   private volatile @Nullable Supplier<CompletableFuture<ReloadResult>> reloader;
   private volatile @Nullable BackupApi backups;
@@ -130,7 +131,7 @@ public final class HttpServer implements AutoCloseable {
                 "returns the status of this node",
                 NodeStatus.class,
                 status)));
-    KvRequestExecutor requests = new KvRequestExecutor(group::keys, () -> status.get().getVoter());
+    this.requests = new KvRequestExecutor(group::keys, () -> status.get().getVoter());
     routes.addAll(KeyRoutes.all());
     routes.addAll(TransactionRoutes.all());
     routes.addAll(LeaseRoutes.all());
@@ -275,9 +276,11 @@ public final class HttpServer implements AutoCloseable {
     group.set(keys);
   }
 
-  /** Serves an additional protocol as JSON, which {@link #suspend} does not affect. */
-  public void extend(RpcService service) {
-    exchanges.extension = service;
+  /** Starts another server, which has only the endpoints of a service. The caller must close it. */
+  public GatewayServer startGateway(RpcService service) {
+    ExchangeHandler handler = newHandler.apply(config, requests);
+    handler.gateway = service;
+    return new GatewayServer(config, handler);
   }
 
   /** Enables the lock endpoints until the next call of {@link #suspend}. */

@@ -12,7 +12,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.node.RaftPortCheck;
+import io.quorate.server.node.PortCheck;
 import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.storage.datadir.MirrorPromotionFile;
 import io.quorate.store.StorageException;
@@ -134,7 +134,7 @@ final class MirrorPromoter implements AutoCloseable {
   private void requirePromotable() {
     requireUsableData();
     try {
-      RaftPortCheck.check(config.asPromotedMirror());
+      PortCheck.check(config.asPromotedMirror());
     } catch (StartupException | ConfigException e) {
       throw refused("it could not start as a member: " + e.getMessage());
     }

@@ -93,7 +93,7 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
   /** Ends the watches, and waits briefly for in-flight client requests to complete. */
   @Override
   public void close() {
-    servers.drainEtcd();
+    servers.etcd().ifPresent(EtcdPort::close);
     Group group = current;
     if (group != null) {
       group.closeWatches();

@@ -158,7 +158,7 @@ public final class Node extends AbstractNode {
   @Override
   public void listen() throws IOException {
     NativeTransport.warning().ifPresent(LOG::warn);
-    RaftPortCheck.check(config);
+    PortCheck.check(config);
     servers.startGrpc();
   }
 
@@ -248,6 +248,13 @@ public final class Node extends AbstractNode {
   /** Opens the HTTP port, and blocks until this node's group is known. */
   private GroupSpec findGroup() throws IOException, InterruptedException {
     servers.startHttp();
+    if (config.get(EtcdSettings.ENABLED)) {
+      if (profile.intended().equals(IntendedRole.WITNESS.configName())) {
+        LOG.info("the etcd port stays closed, because a witness stores no data");
+      } else {
+        servers.startEtcd();
+      }
+    }
     admin.hooks.start(ticker);
     String halted = serving.retiredReason().orElse(null);
     if (halted != null) {

@@ -7,10 +7,8 @@ import io.quorate.server.api.GroupIdentities;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.TopologySource;
 import io.quorate.server.concurrent.BackgroundTask;
-import io.quorate.server.config.EtcdSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.SecuritySettings;
-import io.quorate.server.etcd.EtcdRefusal;
 import io.quorate.server.etcd.EtcdServer;
 import io.quorate.server.grpc.GrpcLockService;
 import io.quorate.server.grpc.GrpcServer;
@@ -25,13 +23,13 @@ import io.quorate.server.node.group.Group;
 import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.request.lock.LockService;
 import io.quorate.server.rpc.GrpcErrorMapper;
-import io.quorate.server.rpc.RpcService;
 import io.quorate.server.security.AuthorizedKv;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.PeerVerifier;
 import io.quorate.server.shipping.LogShipper;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -50,7 +48,8 @@ public final class NodeServers {
   private final GrpcErrorMapper errors;
   private final NodeConfig config;
   private final Authorizer authorizer;
-  private final @Nullable EtcdServer etcd;
+  private final Admission admission;
+  private volatile @Nullable EtcdPort etcd;
   private volatile @Nullable ClientServices clients;
 
   /** The services that have requests in flight, which must end when the node stops serving. */
@@ -62,31 +61,19 @@ public final class NodeServers {
     this.node = node;
     this.config = node.config;
     this.authorizer = authorizer;
-    var admission = new Admission(authorizer, node.process, config.connectionLimits());
+    this.admission = new Admission(authorizer, node.process, config.connectionLimits());
     this.health = health;
     this.admin = admin;
     this.errors = new GrpcErrorMapper(config.nodeName());
     this.grpc = new GrpcServer(config, errors, health::notServingMessage, node.security, admission);
     this.http =
         new HttpServer(HttpConfig.of(config, node.security, admission), errors, health, admin);
-    boolean member = node instanceof Node;
-    this.etcd =
-        member && config.get(EtcdSettings.ENABLED)
-            ? new EtcdServer(config, admission, errors, health::notServingMessage)
-            : null;
-    RpcService refusal = member ? EtcdRefusal.DISABLED : EtcdRefusal.MIRROR;
-    RpcService extension = etcd == null ? refusal : etcd.service();
     grpc.addAdmin(AdminCallTable.all(), admin);
-    grpc.extend(extension);
-    http.extend(extension);
   }
 
   /** Opens the gRPC port, and starts to reload the TLS files when they change. */
   public void startGrpc() {
     grpc.start();
-    if (etcd != null) {
-      node.resources.add(node.ticker.newTask(etcd::check).every(EtcdServer.CHECK_INTERVAL));
-    }
     if (node.security.mode().acceptsTls()) {
       node.resources.add(
           new BackgroundTask("quorate-tls-reload", node.security::poll)
@@ -105,6 +92,16 @@ public final class NodeServers {
         http.close();
       }
     });
+  }
+
+  /** Prepares the port of etcd's API, which opens once {@link #serveEtcd} has been called. */
+  void startEtcd() {
+    var server = new EtcdServer(config, admission, errors, health);
+    etcd = node.resources.add(new EtcdPort(config, server, this));
+  }
+
+  Optional<EtcdPort> etcd() {
+    return Optional.ofNullable(etcd);
   }
 
   /** Lets other nodes and backups download this node's snapshots, and mirrors follow its log. */
@@ -141,9 +138,9 @@ public final class NodeServers {
             epochOfRevision);
     clients = new ClientServices(service, locks, authorized);
     node.load.setStreams(() ->
-        etcd == null
-            ? service.callers()
-            : Stream.concat(service.callers().stream(), etcd.callers()).toList());
+        Stream.concat(
+                service.callers().stream(), etcd().stream().flatMap(port -> port.server.callers()))
+            .toList());
     grpc.add(service);
     grpc.add(new WatchService(checks, errors));
     grpc.add(new GrpcLockService(locks, errors));
@@ -153,21 +150,8 @@ public final class NodeServers {
 
   /** Serves etcd's API, if it is on, through the request path of {@link #serveClients}. */
   void serveEtcd(Group group) {
-    if (etcd != null) {
-      etcd.serve(Objects.requireNonNull(clients).authorized(), group.etcdMember());
-    }
-  }
-
-  /** Sends etcd's clients to other nodes, while this one can still complete their calls. */
-  void drainEtcd() {
-    if (etcd != null) {
-      grpc.stopAccepting();
-      try {
-        etcd.drain(DRAIN_TIMEOUT);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      }
-    }
+    KvApi api = Objects.requireNonNull(clients).authorized();
+    etcd().ifPresent(port -> port.server.serve(api, group.etcdMember()));
   }
 
   /** Tells clients which cluster and epoch this node belongs to, and rejects those of others. */
@@ -180,13 +164,11 @@ public final class NodeServers {
     grpc.setServing(health.notReadyReason().isEmpty());
   }
 
-  /** Rejects further client requests, while both ports stay open. */
+  /** Rejects further client requests, while the gRPC and HTTP ports stay open. */
   public void suspend() {
     grpc.suspend();
     http.suspend();
-    if (etcd != null) {
-      etcd.suspend();
-    }
+    etcd().ifPresent(port -> port.server.suspend());
   }
 
   /** Ends the lock requests and the clients' streams, without waiting for them. */

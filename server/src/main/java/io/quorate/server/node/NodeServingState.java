@@ -158,7 +158,12 @@ final class NodeServingState implements NodeHealth {
 
   @Override
   public Optional<String> notReadyReason() {
-    return problem(MemberHealth::notReadyReason);
+    return problem(MemberHealth::notReadyReason).or(this::etcdProblem);
+  }
+
+  /** Makes a rolling restart wait until this member serves etcd's clients again. */
+  private Optional<String> etcdProblem() {
+    return node.servers().etcd().flatMap(EtcdPort::notReadyReason);
   }
 
   @Override
@@ -174,7 +179,9 @@ final class NodeServingState implements NodeHealth {
 
   @Override
   public Optional<String> notWritableReason() {
-    return member().map(Group::notWritableReason).orElseGet(() -> Optional.of(waitingFor()));
+    return member()
+        .map(group -> group.notWritableReason().or(this::etcdProblem))
+        .orElseGet(() -> Optional.of(waitingFor()));
   }
 
   @Override

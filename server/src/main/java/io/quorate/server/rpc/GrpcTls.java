@@ -18,6 +18,7 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.grpc.netty.shaded.io.netty.handler.ssl.ClientAuth;
 import io.grpc.netty.shaded.io.netty.handler.ssl.OpenSsl;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
@@ -51,11 +52,18 @@ public final class GrpcTls {
             NodeCertificates::dialTrust,
             (keys, trust, needsJdk) ->
                 build(
-                    SslContextBuilder.forClient().keyManager(keys).trustManager(trust), needsJdk));
+                    SslContextBuilder.forClient().keyManager(keys).trustManager(trust),
+                    needsJdk,
+                    "h2"));
   }
 
-  /** Returns the contexts of the port. */
-  public static TlsContextCache<SslContext> serverContexts(TransportSecurity security) {
+  /**
+   * Returns the contexts of a port.
+   *
+   * @param protocols the ALPN names, of which the first one that the client offers is selected
+   */
+  public static TlsContextCache<SslContext> serverContexts(
+      TransportSecurity security, String... protocols) {
     return new TlsContextCache<>(
         security,
         NodeCertificates::server,
@@ -68,13 +76,24 @@ public final class GrpcTls {
                         security.requiresClientCertificate()
                             ? ClientAuth.REQUIRE
                             : ClientAuth.OPTIONAL),
-                needsJdk));
+                needsJdk,
+                protocols));
   }
 
-  private static SslContext build(SslContextBuilder builder, boolean needsJdk) throws SSLException {
+  private static SslContext build(SslContextBuilder builder, boolean needsJdk, String... protocols)
+      throws SSLException {
     SslProvider provider =
         needsJdk || !OpenSsl.isAvailable() ? SslProvider.JDK : SslProvider.OPENSSL;
-    return GrpcSslContexts.configure(builder, provider).protocols("TLSv1.3", "TLSv1.2").build();
+    var alpn =
+        new ApplicationProtocolConfig(
+            ApplicationProtocolConfig.Protocol.ALPN,
+            ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
+            ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
+            protocols);
+    return GrpcSslContexts.configure(builder, provider)
+        .applicationProtocolConfig(alpn)
+        .protocols("TLSv1.3", "TLSv1.2")
+        .build();
   }
 
   /**

@@ -70,9 +70,6 @@ public abstract class RpcCall {
   /** Returns an entry of the call's metadata, given its name in lowercase. */
   public abstract @Nullable String metadata(String name);
 
-  /** Returns whether the call arrived as JSON on the HTTP port. */
-  public abstract boolean isHttp();
-
   public abstract boolean isEncrypted();
 
   /** Counts the call's connection toward the limit of a host; see {@link Admission#admit}. */

@@ -33,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  * {@link #confirm} blocks.
  */
 public final class Authorizer {
+  private static final String NO_POLICY =
+      "this node has not received the cluster's users and roles yet";
+
   /** An instance that allows everything, for servers within one process and for tests. */
   public static final Authorizer DISABLED =
       new Authorizer(
@@ -176,6 +179,11 @@ public final class Authorizer {
       throw denied(caller, CONFIRM_ACTION, e);
     }
     var _ = authorize(caller, Rule.CLUSTER_ADMIN, CONFIRM_ACTION);
+  }
+
+  /** Returns why no client can be authorized yet. */
+  public Optional<String> unavailableReason() {
+    return Optional.of(NO_POLICY).filter(_ -> policy() == null);
   }
 
   /**
@@ -362,8 +370,6 @@ public final class Authorizer {
     if (caller.credentials() instanceof Credentials.NodeCertificate node) {
       return Identity.ofNode(node.name());
     }
-    throw RequestException.unavailable(
-        "this node has not received the cluster's users and roles yet; retry later or use another"
-            + " node");
+    throw RequestException.unavailable(NO_POLICY + "; retry later or use another node");
   }
 }

@@ -287,7 +287,10 @@ public final class Group implements AutoCloseable {
         spec().groupId(),
         core.replicator,
         core.state,
-        id -> id.equals(core.replicator.self()) ? core.witness : core.memberCache.isWitness(id),
+        health.member,
+        health.links::lastKnown,
+        core.config,
+        core.memberCache::isWitness,
         core::hasLeader,
         this::status);
   }

@@ -36,6 +36,7 @@ record NodeStatusPopulator(
 
   private void addSettings(NodeStatus.Builder status) {
     status
+        .setEtcd(core.config.etcdAddress())
         .setRegion(core.config.get(NodeSettings.REGION))
         .setPriority(core.config.get(ElectionSettings.PRIORITY))
         .setReadWeight(core.config.get(RequestSettings.READ_WEIGHT));
