@@ -43,13 +43,13 @@ class EtcdLargeDataIT {
 
   private final Cluster cluster = CLUSTER.get();
   private final ClusterNode leader = cluster.leader();
-  private final long term = leader.status().term();
+  private final long term = leader.status().raft().term();
   private final ClusterNode follower = cluster.followers().getFirst();
   private final EtcdStubs etcd = EtcdStubs.connect(cluster, leader);
 
   @AfterEach
   void noNodeHasFailed() {
-    assertEquals(term, leader.status().term());
+    assertEquals(term, leader.status().raft().term());
     cluster.awaitEqualDigests();
   }
 
@@ -146,9 +146,9 @@ class EtcdLargeDataIT {
         var previous = watch(all + "prev_kv: true");
         var one = watch("key: 'small/150000'");
         var puts = watch(all + "filters: NODELETE")) {
-      long index = leader.status().commitIndex();
+      long index = leader.status().raft().commitIndex();
       var delete = CompletableFuture.supplyAsync(() -> delete("small/"));
-      await().until(() -> killed.status().commitIndex() > index);
+      await().until(() -> killed.status().raft().commitIndex() > index);
       killed.kill();
       assertEquals(100_000, delete.get().getDeleted());
       long revision = delete.get().getHeader().getRevision();

@@ -71,6 +71,11 @@ record HttpReply(
 
   /** Returns the size of the body in bytes. */
   long size() {
-    return body.stream().mapToLong(ByteBuffer::capacity).sum();
+    return body.stream().mapToLong(ByteBuffer::limit).sum();
+  }
+
+  /** Returns the size of the body without its large tail, whose memory is counted elsewhere. */
+  long heapBytes() {
+    return body.stream().filter(part -> !part.isDirect()).mapToLong(ByteBuffer::capacity).sum();
   }
 }

@@ -416,7 +416,7 @@ final class HttpRequestExchange {
    * consumed first, because a client that is still sending it would not see the response.
    */
   void finish(HttpReply reply) {
-    memory.resize(reply.size());
+    memory.resize(reply.heapBytes());
     if (request.getLength() == 0 || request.getHeaders().contains(HttpHeader.EXPECT)) {
       send(reply);
       return;
