@@ -234,7 +234,7 @@ class EtcdTransportIT {
 
   @Test
   void theGatewayUsesTheJsonOfEtcd() throws Exception {
-    assertReply(200, "{'etcdserver':'3.5.16','etcdcluster':'3.5.0'}", post("/version", "").GET());
+    assertReply(200, "{'etcdserver':'3.5.30','etcdcluster':'3.5.0'}", post("/version", "").GET());
     assertReply(200, "'health':'true'", post("/health", "").GET());
     assertReply(
         200, "'revision':'", post("/v3alpha/kv/put", "{'key':'Zm9v','value':'YmFy','retry':1}"));

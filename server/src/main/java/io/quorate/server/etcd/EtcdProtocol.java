@@ -20,7 +20,8 @@ import java.util.stream.Stream;
 
 /** The methods of etcd's protocol: their names, their access rules and their replacements. */
 final class EtcdProtocol {
-  static final String VERSION = "3.5.16";
+  /** Patch releases have the same protocol, but kubeadm 1.34 rejects those before 3.5.24. */
+  static final String VERSION = "3.5.30";
 
   static final Map<String, MethodDescriptor> METHODS =
       Stream.of(
