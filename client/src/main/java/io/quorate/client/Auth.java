@@ -55,7 +55,8 @@ public interface Auth {
    * Creates a user, who can authenticate with a token, or with a client certificate whose common
    * name is the user's name.
    *
-   * @param user the name: 1 to 64 letters, digits, periods, underscores, hyphens and at signs
+   * @param user the name: 1 to 64 letters, digits, periods, underscores, hyphens, at signs and
+   *     colons, without the prefix {@code node:} or {@code mirror:}
    * @param roles the names of at most 100 existing roles
    * @throws PreconditionFailedException if the user exists
    */

@@ -16,10 +16,6 @@ import java.util.regex.Pattern;
  * because it may be a secret that was entered in the wrong place.
  */
 final class AuthChangeValidator {
-  /** Excludes "." and "..", which cannot be a segment of a URL path. */
-  private static final Pattern NAME =
-      Pattern.compile("(?!\\.\\.?$)[A-Za-z0-9._@-]{1," + Limits.AUTH_NAME_CHARS + "}");
-
   private static final Pattern COLLECTIONS =
       Pattern.compile("[A-Za-z0-9_.-]{1,128}|[A-Za-z0-9_.-]{0,128}\\*");
   private static final Pattern TOKEN_ID = Pattern.compile("[0-9a-f]{16}");
@@ -33,13 +29,13 @@ final class AuthChangeValidator {
     switch (change.getKindCase()) {
       case SET_ENABLED -> result.setSetEnabled(change.getSetEnabled());
       case CREATE_USER -> result.setCreateUser(user(change.getCreateUser()));
-      case DELETE_USER -> result.setDeleteUser(name("user", change.getDeleteUser()));
+      case DELETE_USER -> result.setDeleteUser(userName(change.getDeleteUser()));
       case GRANT_ROLE -> result.setGrantRole(binding(change.getGrantRole()));
       case REVOKE_ROLE -> result.setRevokeRole(binding(change.getRevokeRole()));
       case SET_LIMITS ->
           result.setSetLimits(user(change.getSetLimits().toBuilder().clearRoles().build()));
       case CREATE_ROLE -> result.setCreateRole(role(change.getCreateRole()));
-      case DELETE_ROLE -> result.setDeleteRole(name("role", change.getDeleteRole()));
+      case DELETE_ROLE -> result.setDeleteRole(roleName(change.getDeleteRole()));
       case ADD_GRANTS -> result.setAddGrants(roleWithGrants(change.getAddGrants()));
       case REMOVE_GRANTS -> result.setRemoveGrants(roleWithGrants(change.getRemoveGrants()));
       case CREATE_TOKEN -> result.setCreateToken(token(change.getCreateToken()));
@@ -56,11 +52,19 @@ final class AuthChangeValidator {
     return canonical;
   }
 
-  private static String name(String kind, String name) {
+  private static String userName(String name) {
     require(
-        NAME.matcher(name).matches(),
-        "invalid %s name; use 1 to %s letters, digits, '.', '_', '-' or '@', other than \".\" and \"..\""
-            .formatted(kind, Limits.AUTH_NAME_CHARS));
+        Limits.USER_NAME.matcher(name).matches(),
+        "invalid user name; use 1 to %s letters, digits, '.', '_', '-', '@' or ':', other than \".\" and \"..\", and without the prefix \"node:\" or \"mirror:\""
+            .formatted(Limits.AUTH_NAME_CHARS));
+    return name;
+  }
+
+  private static String roleName(String name) {
+    require(
+        Limits.USER_NAME.matcher(name).matches() && !name.contains(":"),
+        "invalid role name; use 1 to %s letters, digits, '.', '_', '-' or '@', other than \".\" and \"..\""
+            .formatted(Limits.AUTH_NAME_CHARS));
     return name;
   }
 
@@ -69,9 +73,9 @@ final class AuthChangeValidator {
         user.getRolesCount() <= Limits.USER_ROLES,
         "%s roles were given, but a user may have at most %s"
             .formatted(user.getRolesCount(), Limits.USER_ROLES));
-    var result = AuthUser.newBuilder().setName(name("user", user.getName()));
+    var result = AuthUser.newBuilder().setName(userName(user.getName()));
     user.getRolesList().stream()
-        .map(role -> name("role", role))
+        .map(AuthChangeValidator::roleName)
         .distinct()
         .sorted()
         .forEach(result::addRoles);
@@ -86,8 +90,8 @@ final class AuthChangeValidator {
 
   private static RoleBinding.Builder binding(RoleBinding binding) {
     return RoleBinding.newBuilder()
-        .setUser(name("user", binding.getUser()))
-        .setRole(name("role", binding.getRole()));
+        .setUser(userName(binding.getUser()))
+        .setRole(roleName(binding.getRole()));
   }
 
   private static AuthRole.Builder roleWithGrants(AuthRole role) {
@@ -101,7 +105,7 @@ final class AuthChangeValidator {
         "%s grants were given, but a role may have at most %s"
             .formatted(role.getGrantsCount(), Limits.ROLE_GRANTS));
     return AuthRole.newBuilder()
-        .setName(name("role", role.getName()))
+        .setName(roleName(role.getName()))
         .addAllGrants(
             role.getGrantsList().stream().map(AuthChangeValidator::grant).distinct().toList());
   }
@@ -152,7 +156,7 @@ final class AuthChangeValidator {
             .formatted(DESCRIPTION_CHARS));
     return AuthToken.newBuilder()
         .setId(tokenId(token.getId()))
-        .setUser(name("user", token.getUser()))
+        .setUser(userName(token.getUser()))
         .setHash(token.getHash())
         .setExpiresMs(token.getExpiresMs())
         .setDescription(description);

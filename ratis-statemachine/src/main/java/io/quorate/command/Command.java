@@ -235,6 +235,22 @@ public sealed interface Command {
       change = AuthChangeValidator.canonical(change);
     }
 
+    /** Older releases cannot decode a user name with a colon. */
+    @Override
+    public int minEntryVersion() {
+      String user =
+          switch (change.getKindCase()) {
+            case CREATE_USER -> change.getCreateUser().getName();
+            case DELETE_USER -> change.getDeleteUser();
+            case GRANT_ROLE -> change.getGrantRole().getUser();
+            case REVOKE_ROLE -> change.getRevokeRole().getUser();
+            case SET_LIMITS -> change.getSetLimits().getName();
+            case CREATE_TOKEN -> change.getCreateToken().getUser();
+            default -> "";
+          };
+      return user.contains(":") ? 3 : 1;
+    }
+
     /** Returns only the kind of the change, because the change may contain a token's hash. */
     @Override
     public String toString() {

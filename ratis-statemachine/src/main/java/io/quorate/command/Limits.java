@@ -1,6 +1,7 @@
 package io.quorate.command;
 
 import io.quorate.proto.OperationInfo;
+import java.util.regex.Pattern;
 
 /**
  * The hard limits of the log format. They are the same on all nodes, because they affect how
@@ -119,6 +120,13 @@ public final class Limits {
 
   /** The maximum length of the name of a user or role. */
   public static final int AUTH_NAME_CHARS = 64;
+
+  /**
+   * The names of users. "." and ".." cannot be a segment of a URL path, and the prefixes "node:"
+   * and "mirror:" identify those callers in logs.
+   */
+  public static final Pattern USER_NAME =
+      Pattern.compile("(?!\\.\\.?$|node:|mirror:)[A-Za-z0-9._@:-]{1," + AUTH_NAME_CHARS + "}");
 
   public static final int USERS = 10_000;
   public static final int ROLES = 1000;

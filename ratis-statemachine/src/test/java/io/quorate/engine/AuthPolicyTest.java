@@ -167,6 +167,9 @@ class AuthPolicyTest extends EngineFixture {
             change(),
             change().setCreateUser(user("")),
             change().setCreateUser(user("a secret")),
+            change().setCreateUser(user("node:secret")),
+            change().setCreateUser(user("mirror:secret")),
+            change().setCreateRole(role("a:secret")),
             change().setRevokeToken("secret"),
             change().setCreateToken(TOKEN.toBuilder().clearHash()),
             change().setCreateToken(TOKEN.toBuilder().setDescription("secret\n")),
@@ -179,6 +182,24 @@ class AuthPolicyTest extends EngineFixture {
           assertThrows(
               InvalidCommandException.class, () -> new Command.ChangeAuth(invalid.build()));
       assertFalse(error.toString().contains("secret"), error::toString);
+    }
+  }
+
+  @Test
+  void aUserNameThatOlderReleasesCannotDecodeNeedsANewEntryVersion() {
+    for (String name : List.of("kube-apiserver-etcd-client", "system:etcd-client")) {
+      var binding = RoleBinding.newBuilder().setUser(name).setRole("app");
+      for (AuthChange.Builder change :
+          List.of(
+              change().setCreateUser(user(name)),
+              change().setDeleteUser(name),
+              change().setSetLimits(user(name)),
+              change().setGrantRole(binding),
+              change().setRevokeRole(binding),
+              change().setCreateToken(TOKEN.toBuilder().setUser(name)))) {
+        assertEquals(
+            name.contains(":") ? 3 : 1, new Command.ChangeAuth(change.build()).minEntryVersion());
+      }
     }
   }
 

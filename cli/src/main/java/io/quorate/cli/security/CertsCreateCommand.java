@@ -8,6 +8,7 @@ import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.NumberArguments;
 import io.quorate.cli.Subcommand;
+import io.quorate.command.Limits;
 import io.quorate.harness.local.CertificateDirectory;
 import io.quorate.harness.text.Table;
 import io.quorate.json.Json;
@@ -52,7 +53,6 @@ import picocli.CommandLine.Option;
       "  quorate certs create --renew"
     })
 final class CertsCreateCommand extends Subcommand {
-  private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._@-]{1,64}");
   private static final Pattern RESERVED = Pattern.compile("(?i)ca|ca-old|.*-key");
   private static final Pattern DNS_NAME =
       Pattern.compile("(?i)(?=.{1,253}$)(?![0-9.]+$)(\\*\\.)?[\\w-]{1,63}(\\.[\\w-]{1,63})*");
@@ -190,9 +190,10 @@ final class CertsCreateCommand extends Subcommand {
   }
 
   private void add(String name, List<String> hosts, boolean mirror) {
-    if (!NAME.matcher(name).matches()) {
+    if (!Limits.USER_NAME.matcher(name).matches() || (name.contains(":") && !hosts.isEmpty())) {
       throw usage(
-          "a name must be 1 to 64 letters, digits, '.', '_', '-' or '@'; found '" + name + "'");
+          "a name must be 1 to 64 letters, digits, '.', '_', '-' or '@', and a client's may contain ':' unless it starts with node: or mirror:; found '%s'"
+              .formatted(name));
     }
     if (RESERVED.matcher(name).matches()) {
       throw usage("the name '" + name + "' would collide with the file of a CA or a key");

@@ -97,13 +97,14 @@ public final class ClusterControl {
    * Returns options with which a client authenticates as a user, issuing a certificate on first
    * use. Except for {@code admin}, the user must also be created with {@link Admin#auth}.
    *
-   * @param user the user's name: letters, digits, periods, underscores, hyphens and at signs
+   * @param user the user's name: letters, digits, periods, underscores, hyphens, at signs and
+   *     colons
    * @return the options, for {@link io.quorate.client.QuorateClientBuilder#tls}
    * @throws IllegalArgumentException if the name is invalid
    * @throws IllegalStateException if {@link QuorateCluster#tls} is not set
    */
   public TlsOptions tlsOptions(String user) {
-    if (!user.matches("[\\w.@-]{1,64}")) {
+    if (!user.matches("[\\w.@:-]{1,64}")) {
       throw new IllegalArgumentException("\"" + user + "\" is not a valid user name");
     }
     var certificates = certificates();

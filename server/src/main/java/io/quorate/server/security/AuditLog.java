@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.base.Ascii;
+import io.quorate.command.Limits;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
@@ -112,7 +113,7 @@ public final class AuditLog {
       case Credentials.Token presented -> token = presented.id();
       case Credentials.ClientCertificate(String name) -> {
         // A name that no user can have, such as "node:n1", must not look like an identity.
-        if (CompiledPolicy.USER_NAME.matcher(name).matches()) {
+        if (Limits.USER_NAME.matcher(name).matches()) {
           user = name;
         } else {
           putIfPresent(record, "common_name", name);

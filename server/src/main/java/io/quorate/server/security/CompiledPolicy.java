@@ -1,5 +1,6 @@
 package io.quorate.server.security;
 
+import io.quorate.command.Limits;
 import io.quorate.proto.internal.v1.DelegatedCaller;
 import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.AuthToken;
@@ -14,11 +15,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.regex.Pattern;
 
 /** One version of the policy, indexed so that authentication is a hash lookup. Immutable. */
 final class CompiledPolicy {
-  static final Pattern USER_NAME = Pattern.compile("[A-Za-z0-9._@-]{1,64}");
   private static final String UNKNOWN_TOKEN = "the token is not valid or has been revoked";
 
   @SuppressWarnings("ArrayRecordComponent") // Tokens are never compared with equals().
@@ -139,7 +138,7 @@ final class CompiledPolicy {
           "the client certificate does not name a user; its subject must have exactly one common"
               + " name (CN)");
     }
-    if (!enforced && USER_NAME.matcher(name).matches()) {
+    if (!enforced && Limits.USER_NAME.matcher(name).matches()) {
       // The caller keeps its sessions and leases if the user is created later.
       return Identity.unrestricted(new Principal(name, "", "", false));
     }
