@@ -180,6 +180,7 @@ final class AccessCases {
     read("get_range { start: 'a/' end: 'a1' count_only: true }", ADMIN_CLUSTER);
     write("put { key: 'a/absent' keep_value: true }", FAILED, WRITE_KEYS, READ_KEYS);
     write("put { key: 'a/absent' keep_lease: true }", FAILED, WRITE_KEYS, READ_KEYS);
+    write("delete_range { start: 'a/x' end: 'a/y' complete: true }", OK, WRITE_KEYS);
     write(
         "delete_range { start: 'a/x' end: 'a/y' complete: true return_previous: true }",
         OK,

@@ -160,10 +160,11 @@ record PermissionCheck(Identity caller) {
     return key(WRITE, delete.getKey()) && (!reads || key(READ, delete.getKey()));
   }
 
-  /** A range delete also needs READ, because its result names the first key that remains. */
+  /** The result of a range delete that may be partial names the first key that remains. */
   private boolean deleteRange(DeleteRange range) {
+    boolean reads = !range.getComplete() || range.getReturnPrevious();
     return range(WRITE, range.getStart(), range.getEnd())
-        && range(READ, range.getStart(), range.getEnd());
+        && (!reads || range(READ, range.getStart(), range.getEnd()));
   }
 
   private boolean putDocuments(PutDocuments put) {
