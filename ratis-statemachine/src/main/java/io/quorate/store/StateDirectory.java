@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * Manages the state directory. It contains generations {@code gen-1, gen-2, …}, each a complete
@@ -20,6 +21,7 @@ import java.util.Set;
 public final class StateDirectory {
   private static final String CURRENT = "CURRENT";
   private static final String PREFIX = "gen-";
+  private static final Pattern GENERATION = Pattern.compile(PREFIX + "[1-9][0-9]{0,17}");
   private static final String UNFINISHED = ".new";
   private static final String UNUSABLE_MARKER = "WRONG";
 
@@ -261,9 +263,7 @@ public final class StateDirectory {
    * of an incomplete database.
    */
   private static long number(String name) {
-    return name.matches("gen-[1-9][0-9]{0,17}")
-        ? Long.parseLong(name.substring(PREFIX.length()))
-        : 0;
+    return GENERATION.matcher(name).matches() ? Long.parseLong(name.substring(PREFIX.length())) : 0;
   }
 
   /** Deletes a state directory, including every copy of the database in it. */
