@@ -10,34 +10,35 @@ import static java.time.Duration.ofDays;
 import static java.time.Duration.ofMinutes;
 
 import java.time.Duration;
+import java.util.List;
 
 /** The settings of watches and of the change log that they read. */
 public final class WatchSettings {
   static final SettingGroup GROUP = new SettingGroup();
 
   public static final Setting<Integer> MAX_PER_CONNECTION =
-      GROUP.constant(
+      GROUP.declare(
           "watch.max_per_connection",
-          integer(1, 9_000),
-          2_000,
-          "The maximum number of open watches on one connection. Further watches are rejected"
-              + " with OVERLOADED.");
+          integer(1, 1_000_000),
+          limit(2_000, 500_000),
+          "The maximum number of open watches on one connection. Further watches are rejected with"
+              + " OVERLOADED. Native watches also count toward the 10,000 calls of a connection.");
 
   public static final Setting<Integer> MAX_PER_CLIENT =
-      GROUP.constant(
+      GROUP.declare(
           "watch.max_per_client",
           integer(1, 1_000_000),
-          5_000,
+          limit(5_000, 500_000),
           "The maximum number of open watches that this node allows each user or, without"
               + " authentication, each IP address.");
 
   public static final Setting<Integer> MAX_PER_NODE =
-      GROUP.constant(
+      GROUP.declare(
           "watch.max_per_node",
           integer(1, 1_000_000),
-          20_000,
+          limit(20_000, 1_000_000),
           "The maximum number of open watches on this node. A node allows at most one for each"
-              + " 32KiB of heap.");
+              + " 32KiB of heap. A watch counts once more for each 4KiB of its keys.");
 
   public static final Setting<Boolean> PREVIOUS_VALUES =
       GROUP.declare(
@@ -76,4 +77,12 @@ public final class WatchSettings {
               + " current revision do not expire.");
 
   private WatchSettings() {}
+
+  /** etcd has no limit on watches, so with its API only the heap limits them by default. */
+  private static SettingDefault<Integer> limit(int usual, int withEtcd) {
+    return new SettingDefault.Derived<>(
+        List.of(EtcdSettings.ENABLED),
+        "etcd.enabled: %d with it, and %d without".formatted(withEtcd, usual),
+        settings -> settings.get(EtcdSettings.ENABLED) ? withEtcd : usual);
+  }
 }

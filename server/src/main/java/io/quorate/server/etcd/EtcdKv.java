@@ -226,7 +226,7 @@ final class EtcdKv {
     return revision == 0 ? -1 : revision;
   }
 
-  private static CompletableFuture<ReadReply> history(boolean serializable, EtcdCall call) {
+  static CompletableFuture<ReadReply> history(boolean serializable, EtcdCall call) {
     return call.read(newRead(serializable).setHistory(Empty.getDefaultInstance()).build());
   }
 

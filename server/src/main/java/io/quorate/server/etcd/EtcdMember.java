@@ -75,6 +75,10 @@ public final class EtcdMember {
     return header(state.query(Engine::revision).orElse(0L));
   }
 
+  long appliedIndex() {
+    return state.applied().index();
+  }
+
   /**
    * Returns the address of a member's etcd port, or an empty string if it has none. Members report
    * it with their health. If one has been down since this node started, and all others have the

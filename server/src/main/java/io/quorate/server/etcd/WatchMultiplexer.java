@@ -10,14 +10,13 @@ import com.google.common.collect.EvictingQueue;
 import io.quorate.etcd.proto.WatchCreateRequest;
 import io.quorate.etcd.proto.WatchRequest;
 import io.quorate.etcd.proto.WatchResponse;
-import io.quorate.proto.v1.Empty;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.History;
-import io.quorate.proto.v1.ReadRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.WatchApi.WatchStream;
 import io.quorate.server.rpc.RpcStream;
+import io.quorate.server.security.RateLimit;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -44,8 +43,7 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
   private static final long NO_ID = -1;
   private static final int MAX_COMPACTED_IDS = 256;
   private static final int MAX_START_ATTEMPTS = 3;
-  private static final ReadRequest HISTORY =
-      ReadRequest.newBuilder().setHistory(Empty.getDefaultInstance()).build();
+  private static final int LINEARIZABLE_STARTS_PER_SECOND = 10;
 
   private static final String TOO_LARGE =
       "quorate: the events of revision %d do not fit in this node's memory; watch with fragments,"
@@ -75,9 +73,12 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
   private boolean inRound;
   private @Nullable LargeRevision large;
 
-  // The results of the latest read, which precedes each request.
+  private final RateLimit linearizableStarts = new RateLimit();
+
+  // This member's revision at the latest request, and the result of the latest read.
   private long revision;
   private History history = History.getDefaultInstance();
+  private long historyIndex;
 
   private long nextId;
   private CompletableFuture<?> lastRequest = CompletableFuture.completedFuture(null);
@@ -100,11 +101,11 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
 
   @Override
   public CompletableFuture<?> receive(WatchRequest request) {
+    revision = Math.max(revision, call.member().header().getRevision());
     lastRequest =
         switch (request.getRequestUnionCase()) {
           case CREATE_REQUEST -> create(request.getCreateRequest());
-          case CANCEL_REQUEST ->
-              afterRefresh(() -> cancel(request.getCancelRequest().getWatchId()));
+          case CANCEL_REQUEST -> cancel(request.getCancelRequest().getWatchId());
           case PROGRESS_REQUEST -> afterRefresh(() -> progress.request(revision));
           case REQUESTUNION_NOT_SET -> CompletableFuture.completedFuture(null);
         };
@@ -113,20 +114,37 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
   }
 
   /**
-   * The read is linearizable, so that a lagging node cannot mistake a revision for a future one.
+   * Reads what a watch needs before it can start. Only a linearizable read tells a future revision
+   * from one that this member has yet to apply.
+   *
+   * <p>As in etcd, any other watch may start from this member's state. Without a revision, it then
+   * also receives the writes that other members have just acknowledged. A busy follower is up to 25
+   * ms behind, which is more than in etcd, so only a burst of watches starts that way.
    */
-  private CompletableFuture<Void> refresh() {
-    return call.read(HISTORY)
+  private CompletableFuture<Void> prepare(long start) {
+    if (start - 1 > revision
+        || linearizableStarts.tryAcquire(LINEARIZABLE_STARTS_PER_SECOND) == 0) {
+      return refresh(false);
+    }
+    boolean mayBeCompacted = start != 0 && start <= revision;
+    return mayBeCompacted && historyIndex != call.member().appliedIndex()
+        ? refresh(true)
+        : CompletableFuture.completedFuture(null);
+  }
+
+  private CompletableFuture<Void> refresh(boolean serializable) {
+    return EtcdKv.history(serializable, call)
         .thenAcceptAsync(
             reply -> {
               revision = Math.max(revision, reply.getHeader().getRevision());
               history = reply.getHistory();
+              historyIndex = reply.getHeader().getAppliedIndex();
             },
             call.executor());
   }
 
   private CompletableFuture<?> afterRefresh(Runnable action) {
-    return refresh()
+    return refresh(false)
         .thenRun(action)
         .handleAsync(
             (_, cause) -> {
@@ -143,7 +161,7 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
     if (request.getStartRevision() < 0) {
       return afterRefresh(() -> refuse(EtcdError.COMPACTED.text()));
     }
-    return refresh()
+    return prepare(request.getStartRevision())
         .thenCompose(_ -> create(request, revision + 1, 1))
         .exceptionallyAsync(
             cause -> {
@@ -188,7 +206,7 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
     if (closed || attempt == MAX_START_ATTEMPTS) {
       throw resumable(cause);
     }
-    return refresh()
+    return refresh(false)
         .thenCompose(_ ->
             revision >= nextRevision
                 ? create(request, revision + 1, attempt + 1)
@@ -239,10 +257,11 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
             .build());
   }
 
-  private void cancel(long id) {
+  private CompletableFuture<?> cancel(long id) {
     if (remove(id) || compactedIds.remove(id)) {
       responses.add(response(id, revision).setCanceled(true).build());
     }
+    return CompletableFuture.completedFuture(null);
   }
 
   /**

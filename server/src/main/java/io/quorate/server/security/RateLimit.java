@@ -8,14 +8,14 @@ import java.util.concurrent.atomic.AtomicLong;
  * generic cell rate algorithm (ITU-T I.371), which, unlike Guava's limiter, can tell a rejected
  * caller how long to wait.
  */
-final class RateLimit {
+public final class RateLimit {
   private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** The time at which all permits are available again. */
   private final AtomicLong refilledAt = new AtomicLong(System.nanoTime());
 
   /** Takes a permit and returns 0, or returns the nanoseconds until a permit is available. */
-  long tryAcquire(long permitsPerSecond) {
+  public long tryAcquire(long permitsPerSecond) {
     long now = System.nanoTime();
     while (true) {
       long current = refilledAt.get();

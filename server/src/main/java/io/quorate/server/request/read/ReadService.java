@@ -172,6 +172,12 @@ public final class ReadService implements ReadApi, AutoCloseable {
     return AsyncCalls.callOn(executor, () -> inspect(options, call, true, function));
   }
 
+  /** Like {@link #inspect}, but runs a function that reads no record without changing threads. */
+  public <T> CompletableFuture<T> peek(
+      ReadOptions options, RequestContext call, Function<StateView, T> function) {
+    return inspect(options, call, false, function);
+  }
+
   /** Returns a future that completes once the local state satisfies a consistency level. */
   public CompletableFuture<?> confirm(ReadOptions options, RequestContext call) {
     return AsyncCalls.callOn(executor, () -> inspect(options, call, false, StateView::applied));
@@ -184,6 +190,11 @@ public final class ReadService implements ReadApi, AutoCloseable {
           @Override
           public boolean isLongRunning() {
             return slow;
+          }
+
+          @Override
+          public boolean isSmall() {
+            return !slow;
           }
 
           @Override

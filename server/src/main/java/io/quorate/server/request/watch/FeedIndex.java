@@ -3,37 +3,53 @@ package io.quorate.server.request.watch;
 import com.google.common.collect.HashMultimap;
 import com.google.common.collect.Multiset;
 import com.google.common.collect.SetMultimap;
-import com.google.common.collect.Sets;
 import com.google.common.collect.TreeMultiset;
 import com.google.protobuf.ByteString;
 import io.quorate.server.request.watch.WatchTarget.Kind;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
- * Routes changes to the feeds whose targets they match, and limits the total size of the feeds. The
- * cost of a change depends on the number of distinct prefix lengths, and on the number of ranges
- * whose common prefix its key has. Not thread-safe.
+ * Routes changes to the feeds whose targets they match, and limits the total size of the feeds. Not
+ * thread-safe.
+ *
+ * <p>A range is found by the common prefix of its keys, which at most 256 disjoint ranges can
+ * share. Any number of overlapping ones can contain a key, so a batch has a budget of events. The
+ * feeds that exceed it only skip the batch, and their watchers read it from the change log, where
+ * clients take turns.
  */
 final class FeedIndex {
-  /** The most events that a large operation adds to one feed, so that it evicts no others. */
+  /** The most changes that a large operation adds to one route, so that it evicts no others. */
   private static final int MAX_LARGE_MATCHES = 512;
+
+  // The budget of a batch is the sum of these, in changes that are compared with a matching feed.
+  private static final int EVENTS_PER_BATCH = 1_000;
+  private static final int EVENTS_PER_CHANGE = 50;
 
   /** The events that one batch added to one feed. */
   private record Appended(Feed feed, long lastCounter, long bytes) {}
 
-  /** The name under which changes find a feed. For a range, it is the common prefix of its keys. */
+  /** The name under which changes find a feed. For a range, it is a common prefix of its keys. */
   private record Route(Kind kind, ByteString name) {
+    /** Limits the lookups for one change, which needs one for each length of a prefix. */
+    private static final int MAX_PREFIX_BYTES = 256;
+
     static Route of(WatchTarget target) {
-      return new Route(
-          target.kind(), target.kind() == Kind.RANGE ? target.commonPrefix() : target.name());
+      if (target.kind() != Kind.RANGE) {
+        return new Route(target.kind(), target.name());
+      }
+      ByteString prefix = target.commonPrefix();
+      return new Route(Kind.RANGE, prefix.substring(0, Math.min(prefix.size(), MAX_PREFIX_BYTES)));
     }
   }
 
@@ -45,10 +61,10 @@ final class FeedIndex {
   private long bytes;
 
   /** The matching changes that have no events yet, because their operation has not ended. */
-  private final Map<Feed, List<Mutation>> matches = new HashMap<>();
+  private final Map<Route, List<Mutation>> matches = new HashMap<>();
 
-  /** The feeds that skip the current large operation. Their watchers read it from the disk. */
-  private final Set<Feed> skipping = new HashSet<>();
+  /** The routes that skip the current large operation. Their watchers read it from the disk. */
+  private final Set<Route> skipping = new HashSet<>();
 
   private boolean inLargeOperation;
   private long matchedBytes;
@@ -59,12 +75,11 @@ final class FeedIndex {
 
   /** Returns the feed of a target. A new feed receives the changes after the given counter. */
   Feed open(WatchTarget target, long counter) {
-    boolean missedChanges = inLargeOperation && !feeds.containsKey(target);
     Feed feed = feeds.computeIfAbsent(target, _ -> new Feed(target, counter));
-    if (missedChanges) {
-      skipping.add(feed);
-    }
     Route route = Route.of(target);
+    if (inLargeOperation && !routes.containsKey(route)) {
+      skipping.add(route);
+    }
     if (routes.put(route, feed) && route.kind == Kind.RANGE) {
       prefixLengths.add(route.name.size());
     }
@@ -73,10 +88,13 @@ final class FeedIndex {
 
   void remove(Feed feed) {
     feeds.remove(feed.target, feed);
-    skipping.remove(feed);
     Route route = Route.of(feed.target);
     if (routes.remove(route, feed) && route.kind == Kind.RANGE) {
       prefixLengths.remove(route.name.size());
+    }
+    if (!routes.containsKey(route)) {
+      discardMatches(route);
+      skipping.remove(route);
     }
     if (feeds.isEmpty()) {
       appended.clear();
@@ -116,9 +134,26 @@ final class FeedIndex {
     if (batch.partial()) {
       return List.of();
     }
-    matches.forEach(this::append);
-    skipping.forEach(feed -> feed.trim(batch.end().counter()));
-    var changed = List.copyOf(Sets.union(matches.keySet(), skipping));
+    var changed = new ArrayList<Feed>();
+    long budget = EVENTS_PER_BATCH + (long) EVENTS_PER_CHANGE * batch.mutations().size();
+    var leastCrowdedFirst = new ArrayList<>(matches.entrySet());
+    leastCrowdedFirst.sort(Comparator.comparingInt(entry -> routes.get(entry.getKey()).size()));
+    for (var route : leastCrowdedFirst) {
+      List<Mutation> candidates = route.getValue();
+      for (Feed feed : matching(routes.get(route.getKey()), candidates)) {
+        changed.add(feed);
+        budget -= candidates.size();
+        if (budget >= 0) {
+          append(feed, candidates.stream().filter(feed.target::matches).toList());
+        } else {
+          feed.trim(candidates.getLast().cursor().counter());
+        }
+      }
+    }
+    for (Route route : skipping) {
+      routes.get(route).forEach(feed -> feed.trim(batch.end().counter()));
+      changed.addAll(routes.get(route));
+    }
     endOperation();
     return changed;
   }
@@ -131,25 +166,40 @@ final class FeedIndex {
   }
 
   private void match(Kind kind, ByteString name, Mutation mutation) {
-    for (Feed feed : routes.get(new Route(kind, name))) {
-      if (feed.target.matches(mutation)) {
-        add(feed, mutation);
-      }
-    }
-  }
-
-  private void add(Feed feed, Mutation mutation) {
-    if (skipping.contains(feed)) {
+    var route = new Route(kind, name);
+    if (!routes.containsKey(route) || skipping.contains(route)) {
       return;
     }
-    List<Mutation> matching = matches.computeIfAbsent(feed, _ -> new ArrayList<>());
+    List<Mutation> matching = matches.computeIfAbsent(route, _ -> new ArrayList<>());
     matching.add(mutation);
     matchedBytes += mutation.heapBytes();
     if (inLargeOperation && (matching.size() > MAX_LARGE_MATCHES || matchedBytes > maxBytes / 2)) {
-      matching.forEach(dropped -> matchedBytes -= dropped.heapBytes());
-      matches.remove(feed);
-      skipping.add(feed);
+      discardMatches(route);
+      skipping.add(route);
     }
+  }
+
+  private void discardMatches(Route route) {
+    List<Mutation> discarded = matches.remove(route);
+    if (discarded != null) {
+      matchedBytes -= discarded.stream().mapToLong(Mutation::heapBytes).sum();
+    }
+  }
+
+  /** Returns the feeds of a route that match any of its mutations, with one search for each. */
+  private static List<Feed> matching(Set<Feed> route, List<Mutation> candidates) {
+    var byKey = new TreeMap<ByteString, Mutation>(ByteString.unsignedLexicographicalComparator());
+    Predicate<Feed> matchesLater =
+        feed -> {
+          if (byKey.isEmpty()) {
+            candidates.forEach(mutation -> byKey.put(mutation.key(), mutation));
+          }
+          var lowest = byKey.ceilingEntry(feed.target.name());
+          return lowest != null && feed.target.matches(lowest.getValue());
+        };
+    return route.stream()
+        .filter(feed -> feed.target.matches(candidates.getFirst()) || matchesLater.test(feed))
+        .toList();
   }
 
   private void append(Feed feed, List<Mutation> matching) {

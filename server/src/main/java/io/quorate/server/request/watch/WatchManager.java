@@ -26,12 +26,14 @@ import io.quorate.server.security.Authorizer.Registration;
 import io.quorate.server.security.ClientLimiter;
 import io.quorate.server.storage.state.StateAccess;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** Serves the watches of a member or a mirror. Thread-safe. */
 public final class WatchManager implements WatchApi, AutoCloseable {
@@ -54,24 +56,21 @@ public final class WatchManager implements WatchApi, AutoCloseable {
   /** The estimated heap of a watch and its call. */
   private static final int WATCH_BYTES = 4 << 10;
 
-  /**
-   * How many times lower the limits are for ranges that are not prefixes. Any number of them can
-   * contain one key, and the dispatcher builds an event for each.
-   */
-  private static final int RANGE_COST = 50;
-
   /** The first cursor of a watch, and the position of the view in which it was found. */
-  private record Resolved(WatchCursor cursor, WatchCursor head) {}
+  private record Resolved(Search search, WatchCursor cursor, WatchCursor head) {}
+
+  /** Everything that determines the first cursor of a watch. */
+  private record Search(WatchStart start, boolean previous, long generation, TermIndex applied) {}
 
   private final WatchSource source;
   private final Duration leaderTimeout;
   private final ClientLimiter perConnection;
   private final ClientLimiter perClient;
-  private final ClientLimiter ranges;
   private final PageLoader loader = new PageLoader();
   private final WatchStats stats = new WatchStats();
   private final WatchDispatcher dispatcher;
   private final Watcher.Shared shared;
+  private volatile @Nullable Resolved lastResolved;
 
   // Only the dispatcher's thread uses these fields.
   private CompletableFuture<?> leaderCheck = CompletableFuture.completedFuture(null);
@@ -109,14 +108,6 @@ public final class WatchManager implements WatchApi, AutoCloseable {
                 .withinHeap(WATCH_BYTES),
             "watch.max_per_client",
             "watch.max_per_node and memory.budget");
-    this.ranges =
-        new ClientLimiter(
-            "watches of ranges that are not prefixes",
-            new ClientLimits(
-                Math.ceilDiv(config.get(WatchSettings.MAX_PER_CLIENT), RANGE_COST),
-                Math.ceilDiv(config.get(WatchSettings.MAX_PER_NODE), RANGE_COST)),
-            "watch.max_per_client",
-            "watch.max_per_node");
     this.dispatcher = new WatchDispatcher(source, tuning.bufferBytes, this::tick, loader::clear);
     this.shared =
         new Watcher.Shared(
@@ -175,22 +166,19 @@ public final class WatchManager implements WatchApi, AutoCloseable {
     if (caller.origin() == Caller.Origin.SELF) {
       return () -> {};
     }
-    Registration client = perClient.acquire(caller.userOrHost());
-    ClientLimiter.Slot range = ranges.newSlot();
+    var held = new ArrayList<Registration>();
+    Runnable release = () -> held.forEach(Registration::close);
     try {
-      if (target.isArbitraryRange()) {
-        range.acquire(caller.userOrHost());
+      // A watch keeps its keys, so long ones make it count as several.
+      for (int bytes = target.name().size() + target.end().size();
+          bytes >= 0;
+          bytes -= WATCH_BYTES) {
+        held.add(perClient.acquire(caller.userOrHost()));
       }
-      Registration connection =
-          perConnection.acquire(new ClientKey(ClientKey.Kind.CONNECTION, caller.name()));
-      return () -> {
-        connection.close();
-        range.close();
-        client.close();
-      };
+      held.add(perConnection.acquire(new ClientKey(ClientKey.Kind.CONNECTION, caller.name())));
+      return release;
     } catch (RequestException e) {
-      range.close();
-      client.close();
+      release.run();
       throw e;
     }
   }
@@ -219,8 +207,26 @@ public final class WatchManager implements WatchApi, AutoCloseable {
             }));
   }
 
+  /** Watches that start together share one search, and the later ones need no other thread. */
   private CompletableFuture<Resolved> inspect(
       WatchStart start, long group, boolean previous, ReadOptions options, RequestContext context) {
+    Resolved last = lastResolved;
+    if (last == null || !last.search.start.equals(start)) {
+      return search(start, group, previous, options, context);
+    }
+    long generation = source.state().generation();
+    return source
+        .reads()
+        .peek(options, context, view -> new Search(start, previous, generation, view.applied()))
+        .thenCompose(search ->
+            search.equals(last.search)
+                ? CompletableFuture.completedFuture(last)
+                : search(start, group, previous, options, context));
+  }
+
+  private CompletableFuture<Resolved> search(
+      WatchStart start, long group, boolean previous, ReadOptions options, RequestContext context) {
+    long generation = source.state().generation();
     return source
         .reads()
         .inspect(
@@ -232,7 +238,10 @@ public final class WatchManager implements WatchApi, AutoCloseable {
               if (previous) {
                 PreviousValues.checkStart(view, cursor);
               }
-              return new Resolved(cursor, head);
+              var search = new Search(start, previous, generation, view.applied());
+              var resolved = new Resolved(search, cursor, head);
+              lastResolved = resolved;
+              return resolved;
             });
   }
 
@@ -256,7 +265,7 @@ public final class WatchManager implements WatchApi, AutoCloseable {
   private CompletableFuture<?> awaitRevision(long revision, RequestContext context) {
     return source
         .reads()
-        .inspect(WatchSource.LOCAL, context, StateView::revision)
+        .peek(WatchSource.LOCAL, context, StateView::revision)
         .thenCompose(local ->
             local >= revision
                 ? CompletableFuture.completedFuture(null)
@@ -318,7 +327,7 @@ public final class WatchManager implements WatchApi, AutoCloseable {
 
   /** Returns the number of clients' watches that are open or being established. */
   public int openWatches() {
-    return perClient.size();
+    return perConnection.size();
   }
 
   /** Returns the number of watches that are sending a snapshot or reading older changes. */

@@ -108,12 +108,6 @@ record WatchTarget(
     return end.equals(prefixEnd(name)) ? name : name.substring(0, length);
   }
 
-  /** Returns whether this is a range other than a prefix or all keys. */
-  boolean isArbitraryRange() {
-    boolean allKeys = name.equals(LOWEST_SUFFIX) && end.isEmpty();
-    return kind == Kind.RANGE && !allKeys && !end.equals(prefixEnd(name));
-  }
-
   boolean contains(ByteString key) {
     return ORDER.compare(key, name) >= 0 && (end.isEmpty() || ORDER.compare(key, end) < 0);
   }

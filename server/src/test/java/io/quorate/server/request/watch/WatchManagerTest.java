@@ -36,7 +36,6 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -928,19 +927,36 @@ class WatchManagerTest {
   }
 
   @Test
-  void rangesThatAreNotPrefixesHaveALowerLimit() {
+  void rangesBeyondTheDispatchersBudgetReadTheirEventsFromTheChangeLog() {
     WatchedState node = node();
-    IntFunction<String> range = i -> "range { start: 'a' end: 'z" + i + "' }";
-    var open = IntStream.range(0, 100).mapToObj(i -> watch(node, range.apply(i))).toList();
-    assertEquals(ErrorCode.OVERLOADED, rejection(node, range.apply(100)));
-    assertEquals(100, node.watches.openWatches());
+    var crowd =
+        IntStream.range(0, 500)
+            .mapToObj(i -> watch(node, "range { start: 'a' end: 'z" + i + "' }"))
+            .toList();
+    TestWatch unmatched = watch(node, "range { start: 'c' end: 'z' }");
+    TestWatch other = watch(node, PREFIX);
+    node.apply(IntStream.range(0, 100).mapToObj(i -> WatchedState.putOf("a/" + i, "")).toList());
 
-    // These are etcd's forms of a prefix and of all keys.
-    watch(node, "range { start: 'a' end: 'b' }");
-    watch(node, "range { start: '\\0' }");
-    resources.add(node.watch(request(range.apply(100)), from("10.0.0.2:1")).join());
-    open.getFirst().close();
-    watch(node, range.apply(100));
+    List<WatchEvent> expected = other.events(100);
+    await().until(() -> node.watches.catchingUp() > 300);
+    crowd.forEach(watch -> assertEquals(expected, watch.events(100)));
+    node.put("c", "");
+    assertEquals(unmatched.events(1), crowd.getLast().events(1));
+  }
+
+  @Test
+  void aWatchWithLongKeysCountsAsSeveral() {
+    var config = TestConfigs.of(Map.of("watch.max_per_client", "4"));
+    WatchedState node = resources.add(new WatchedState(directory, config, Tuning.DEFAULT));
+    String large = "prefix: '" + "k".repeat(4096) + "'";
+    TestWatch watch = watch(node, large);
+    node.put("k".repeat(4095), "");
+    node.put("k".repeat(4096), "");
+    assertEquals(4096, watch.events(1).getFirst().getKv().getKey().size());
+    assertEquals(ErrorCode.OVERLOADED, rejection(node, large));
+    watch(node, PREFIX);
+    assertEquals(ErrorCode.OVERLOADED, rejection(node, PREFIX));
+    assertEquals(2, node.watches.openWatches());
   }
 
   @Test
