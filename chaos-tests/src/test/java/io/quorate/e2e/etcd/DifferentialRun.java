@@ -19,6 +19,7 @@ import io.quorate.etcd.proto.LeaseRevokeRequest;
 import io.quorate.etcd.proto.LeaseTimeToLiveRequest;
 import io.quorate.etcd.proto.ProclaimRequest;
 import io.quorate.etcd.proto.PutRequest;
+import io.quorate.etcd.proto.RangeRequest;
 import io.quorate.etcd.proto.ResignRequest;
 import io.quorate.etcd.proto.lock.LockGrpc;
 import io.quorate.etcd.proto.lock.LockRequest;
@@ -73,12 +74,23 @@ final class DifferentialRun {
   private void step(WatchComparison watches) {
     switch (random.nextInt(20)) {
       case 0, 1, 2, 3 -> range();
-      case 4, 5, 6, 7, 8 -> stores.call(KVGrpc.getPutMethod(), requests.put());
+      case 4, 5, 6, 7, 8 -> put();
       case 9 -> stores.call(KVGrpc.getDeleteRangeMethod(), requests.delete());
       case 10, 11 -> lease();
       case 12, 13 -> lockOrElection();
       case 14 -> watches.create(requests.watch());
       default -> stores.call(KVGrpc.getTxnMethod(), requests.transaction());
+    }
+  }
+
+  /** Sometimes reads the key back at once, which a follower must serve from its own data. */
+  private void put() {
+    var put = requests.put();
+    if (stores.call(KVGrpc.getPutMethod(), put).etcd().has("header") && requests.oneIn(3)) {
+      var get = RangeRequest.newBuilder().setKey(put.getKey()).setSerializable(true);
+      stores.call(
+          KVGrpc.getRangeMethod(),
+          get.setRevision(random.nextBoolean() ? 0 : stores.revision()).build());
     }
   }
 

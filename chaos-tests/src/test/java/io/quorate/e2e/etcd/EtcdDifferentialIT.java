@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.common.collect.Sets;
 import io.quorate.chaos.Tier;
-import io.quorate.chaos.cluster.Cluster;
 import io.quorate.testing.TestSeed;
 import java.util.List;
 import java.util.Set;
@@ -14,8 +13,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Sends the same random requests to a real etcd and to Quorate, and compares all replies, errors
- * and events, except for the {@link KnownDifferences}. Both stores have one node, so that even
- * serializable reads have only one correct result.
+ * and events, except for the {@link KnownDifferences}. All requests go to one member, so even
+ * serializable reads have only one correct result. In the short run, that member is a follower.
  */
 class EtcdDifferentialIT {
   /** The fields of replies, the errors and the other outcomes that the long run must reach. */
@@ -97,22 +96,21 @@ class EtcdDifferentialIT {
 
   @Test
   void answersLikeEtcd() throws Exception {
-    compare("etcd-differential", 1_000, COMMON_OUTCOMES);
+    compare("etcd-differential", 3, 1_000, COMMON_OUTCOMES);
   }
 
   @Test
   @Tag(Tier.ETCD)
   void answersLikeEtcdInALongRun() throws Exception {
-    compare("etcd-differential-long", 100_000, OUTCOMES);
+    compare("etcd-differential-long", 1, 100_000, OUTCOMES);
   }
 
-  private static void compare(String name, int requests, List<String> required) throws Exception {
-    Cluster.named(name)
-        .inProcess()
-        .nodes(1)
-        .set("etcd.enabled", "true")
+  private static void compare(String name, int nodes, int requests, List<String> required)
+      throws Exception {
+    EtcdCluster.withStableLeader(name)
+        .nodes(nodes)
         .run(cluster -> {
-          var node = cluster.leader();
+          var node = nodes == 1 ? cluster.leader() : cluster.followers().getFirst();
           try (var server = RealEtcd.start(cluster.directory());
               var etcd = new Endpoint(server.address());
               var quorate = new Endpoint(node.etcd())) {

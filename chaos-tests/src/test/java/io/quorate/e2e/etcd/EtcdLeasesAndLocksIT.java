@@ -1,6 +1,7 @@
 package io.quorate.e2e.etcd;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
+import static io.quorate.e2e.etcd.EtcdStubs.SLOW_COMMIT_SECONDS;
 import static io.quorate.e2e.etcd.EtcdStubs.failure;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -136,7 +137,7 @@ class EtcdLeasesAndLocksIT {
     for (long id = -1; id < 300; id++) {
       var response = stream.read();
       assertEquals(id, response.getID());
-      assertEquals(id > 0 ? 600 + id : 0, response.getTTL());
+      assertEquals(id > 0 ? 600 + id : 0, response.getTTL(), id > 0 ? SLOW_COMMIT_SECONDS : 0);
       assertTrue(response.getHeader().getRevision() > 0);
     }
     assertNull(stream.read());
@@ -146,6 +147,38 @@ class EtcdLeasesAndLocksIT {
   void theRemainingTimeDecreasesWithoutWrites() {
     long lease = etcd.grant();
     await().until(() -> timeToLive(lease).getTTL() < 599);
+  }
+
+  @Test
+  void aReplyAfterASlowCommitReportsNoMoreTimeThanTheLeaseHas() throws Exception {
+    long lease = 1L << 40;
+    var write = holdNextWrite();
+    var granted =
+        LeaseGrpc.newFutureStub(etcd.channel())
+            .leaseGrant(LeaseGrantRequest.newBuilder().setID(lease).setTTL(600).build());
+    replyOnceTtlIs(596, lease, write.get());
+    // The remaining time is rounded down, and has decreased since the reply.
+    assertTrue(granted.get().getTTL() <= timeToLive(lease).getTTL() + 2);
+
+    var stream = etcd.keepAlives();
+    write = holdNextWrite();
+    stream.write(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
+    replyOnceTtlIs(598, lease, write.get());
+    long reported = stream.read().getTTL();
+    assertTrue(reported > 590 && reported <= 599, "TTL " + reported);
+
+    // A TTL of 0 would tell the client that a lease is gone, although it may still exist.
+    var _ = etcd.leases().leaseGrant(LeaseGrantRequest.newBuilder().setID(lease + 1).build());
+    write = holdNextWrite();
+    stream.write(LeaseKeepAliveRequest.newBuilder().setID(lease + 1).build());
+    replyOnceTtlIs(-1, lease + 1, write.get());
+    assertEquals("etcdserver: request timed out", failure(stream::read));
+  }
+
+  private void replyOnceTtlIs(long seconds, long lease, HeldWrite write) {
+    WriteReply committed = write.submit.get();
+    await().until(() -> timeToLive(lease).getTTL() <= seconds);
+    write.reply.complete(committed);
   }
 
   @Test
@@ -255,7 +288,7 @@ class EtcdLeasesAndLocksIT {
       assertEquals("etcdserver: too many requests", failure(etcd.put("share", 0)::get));
       var stream = etcd.keepAlives();
       stream.write(LeaseKeepAliveRequest.newBuilder().setID(etcd.grant()).build());
-      assertEquals(600, stream.read().getTTL());
+      assertEquals(600, stream.read().getTTL(), SLOW_COMMIT_SECONDS);
     } finally {
       load.forEach(RequestMemoryLimiter.Reservation::close);
     }

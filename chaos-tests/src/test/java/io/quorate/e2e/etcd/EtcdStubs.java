@@ -34,6 +34,9 @@ import org.junit.jupiter.api.function.Executable;
 
 /** Calls etcd's data services on one node, without any retries. */
 record EtcdStubs(ManagedChannel channel) {
+  /** The most by which a slow commit or an election can shorten the TTL in a keep-alive reply. */
+  static final double SLOW_COMMIT_SECONDS = 5;
+
   static EtcdStubs connect(Cluster cluster, ClusterNode node) {
     return new EtcdStubs(EtcdCluster.channel(cluster, node));
   }

@@ -1,11 +1,13 @@
 package io.quorate.e2e.etcd;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.StatusException;
@@ -14,6 +16,7 @@ import io.quorate.chaos.InProcessCli;
 import io.quorate.chaos.SharedCluster;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.chaos.cluster.NodeFaults.NodeThread;
 import io.quorate.client.Grant;
 import io.quorate.client.Kv;
 import io.quorate.client.Op;
@@ -21,6 +24,11 @@ import io.quorate.client.Permission;
 import io.quorate.client.Transaction;
 import io.quorate.etcd.proto.CompactionRequest;
 import io.quorate.etcd.proto.KVGrpc;
+import io.quorate.etcd.proto.LeaseKeepAliveRequest;
+import io.quorate.etcd.proto.MaintenanceGrpc;
+import io.quorate.etcd.proto.PutRequest;
+import io.quorate.etcd.proto.RangeRequest;
+import io.quorate.etcd.proto.StatusRequest;
 import io.quorate.etcd.proto.WatchCreateRequest;
 import io.quorate.etcd.proto.WatchResponse;
 import io.quorate.proto.v1.ErrorCode;
@@ -30,6 +38,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.testing.TestSeed;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -109,6 +118,64 @@ class EtcdWatchIT {
     for (int id = 0; id < watches.size(); id++) {
       model.check(id, watches.get(id), responses);
     }
+  }
+
+  @Test
+  void aSlowFollowerShowsEveryWriteThatItHasAcknowledged() {
+    var etcd = KVGrpc.newBlockingStub(channel);
+    var key = ByteString.copyFromUtf8("own");
+    var put = PutRequest.newBuilder().setKey(key).build();
+    var get = RangeRequest.newBuilder().setKey(key).setSerializable(true);
+    node.faults().slowApply(Duration.ofMillis(20));
+    try {
+      // A burst of watches starts without a linearizable read, so the later rounds depend on none.
+      for (int round = 0; round < 30; round++) {
+        long revision = etcd.put(put).getHeader().getRevision();
+        long shown =
+            switch (round % 4) {
+              case 0 -> etcd.range(get.setRevision(0).build()).getKvs(0).getModRevision();
+              case 1 -> etcd.range(get.setRevision(revision).build()).getHeader().getRevision();
+              case 2 -> stream.create("key: 'other'").getHeader().getRevision();
+              default ->
+                  MaintenanceGrpc.newBlockingStub(channel)
+                      .status(StatusRequest.getDefaultInstance())
+                      .getHeader()
+                      .getRevision();
+            };
+        assertEquals(revision, shown, "round " + round);
+        IntStream.range(0, 3).forEach(_ -> stream.create("key: 'other'"));
+      }
+    } finally {
+      node.faults().end();
+    }
+  }
+
+  @Test
+  void aStalledFollowerAcknowledgesNoWriteButRenewsLeasesAndServesItsData() throws Exception {
+    var etcd = EtcdStubs.connect(cluster, node);
+    long lease = etcd.grant();
+    var get = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).setSerializable(true);
+    node.faults().block(NodeThread.APPLY);
+    try {
+      var put = etcd.put("stalled", 0);
+      await().until(() -> kv.get("stalled").kv().isPresent());
+      var renewals = etcd.keepAlives();
+      renewals.write(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
+      long renewed = renewals.read().getHeader().getRevision();
+      assertTrue(etcd.kv().range(get.build()).getHeader().getRevision() >= renewed);
+      assertEquals("etcdserver: request timed out", EtcdStubs.failure(put::get));
+    } finally {
+      node.faults().end();
+    }
+  }
+
+  @Test
+  void oneStreamCanHaveThousandsOfOverlappingRanges() {
+    int count = 2_500;
+    for (int i = 0; i < count; i++) {
+      stream.create("key: 'many/" + i + "' range_end: 'manz'");
+    }
+    assertEquals(Collections.nCopies(count, put("many/z")), stream.drainRevisions());
   }
 
   @Test

@@ -10,6 +10,7 @@ import io.quorate.etcd.proto.CompactionRequest;
 import io.quorate.etcd.proto.KVGrpc;
 import io.quorate.etcd.proto.LeaseGrantRequest;
 import io.quorate.etcd.proto.LeaseGrpc;
+import io.quorate.etcd.proto.LeaseKeepAliveRequest;
 import io.quorate.etcd.proto.LeaseLeasesRequest;
 import io.quorate.etcd.proto.LeaseTimeToLiveRequest;
 import io.quorate.etcd.proto.PutRequest;
@@ -87,6 +88,9 @@ final class KnownDifferences {
     if (reply.path("error").equals(reply.get("message"))) reply.remove("error");
     switch (request) {
       case LeaseGrantRequest grant when grant.getID() == 0 -> mask(reply, "ID");
+      // A slow commit shortens the TTL that Quorate reports. These TTLs are multiples of 100.
+      case LeaseGrantRequest _, LeaseKeepAliveRequest _ when reply.has("TTL") ->
+          reply.put("TTL", Math.ceilDiv(reply.path("TTL").asLong(), 100) * 100);
       case LeaseTimeToLiveRequest _ -> {
         // The remaining time depends on the clock. No lease goes an hour without a renewal.
         long elapsed = reply.path("grantedTTL").asLong() - reply.path("TTL").asLong();

@@ -194,6 +194,6 @@ final class Contender {
   private OperationResult write(Operation.Builder operation) {
     // An abandoned request must not take over the key of its retry.
     waiter.checkActive();
-    return call.detached().write(operation.build(), () -> replyLost = true).join();
+    return call.detached().commit(operation.build(), () -> replyLost = true).join();
   }
 }

@@ -4,13 +4,16 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.quorate.etcd.proto.ResponseHeader;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.WatchRequest;
+import io.quorate.proto.v1.WriteReply;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.WatchApi.WatchStream;
 import io.quorate.server.rpc.AsyncCalls;
@@ -20,6 +23,8 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -85,23 +90,56 @@ final class EtcdCall {
   }
 
   /**
-   * Writes without a session, and at most once. The result fails if the state machine rejects the
-   * operation.
+   * Writes without a session, and at most once. The result completes once this member has applied
+   * the write, and fails if the state machine rejects the operation.
    */
   CompletableFuture<OperationResult> write(Operation operation) {
-    return write(operation, null);
-  }
-
-  /** Unless {@code onRepeat} is null, runs it and writes again after each unknown outcome. */
-  CompletableFuture<OperationResult> write(Operation operation, @Nullable Runnable onRepeat) {
-    transport.beginWrite();
-    return withContext(context ->
-        new RetriedWrite(api.writes(), operation, onRepeat, context, executor()).start());
+    return withContext(context -> onceApplied(submit(operation, null, context), context));
   }
 
   /** Like {@link #write}, but also repeats the operation if a leader change hides its outcome. */
   CompletableFuture<OperationResult> writeIdempotent(Operation operation) {
-    return write(operation, () -> {});
+    return withContext(context -> onceApplied(submit(operation, () -> {}, context), context));
+  }
+
+  /**
+   * Like {@link #writeIdempotent}, but runs {@code onRepeat} before each repetition, and does not
+   * wait for this member, which may therefore not have reached the result's revision.
+   */
+  CompletableFuture<OperationResult> commit(Operation operation, Runnable onRepeat) {
+    return withContext(
+        context -> submit(operation, onRepeat, context).thenApply(WriteReply::getResult));
+  }
+
+  private CompletableFuture<WriteReply> submit(
+      Operation operation, @Nullable Runnable onRepeat, RequestContext context) {
+    transport.beginWrite();
+    return new RetriedWrite(api.writes(), operation, onRepeat, context, executor()).start();
+  }
+
+  /**
+   * Delays a reply until this member shows its write. If later reads waited instead, a member that
+   * is cut off right after a reply could serve no serializable read.
+   */
+  private CompletableFuture<OperationResult> onceApplied(
+      CompletableFuture<WriteReply> write, RequestContext context) {
+    return write.thenCompose(reply -> {
+      CompletableFuture<Void> applied = member.awaitApplied(reply.getToken());
+      if (applied.state() == Future.State.SUCCESS) {
+        return CompletableFuture.completedFuture(reply.getResult());
+      }
+      return applied
+          .orTimeout(context.deadline().remaining().toNanos(), TimeUnit.NANOSECONDS)
+          .handleAsync(
+              (_, failure) -> {
+                if (failure != null) {
+                  throw RequestException.timeout(
+                      Outcome.UNKNOWN, "the write is committed, but this node has not applied it");
+                }
+                return reply.getResult();
+              },
+              executor());
+    });
   }
 
   /** Establishes a watch, which the service must close even if the call has ended meanwhile. */

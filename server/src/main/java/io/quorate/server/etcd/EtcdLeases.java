@@ -2,6 +2,7 @@ package io.quorate.server.etcd;
 
 import static io.quorate.server.etcd.KvValidator.require;
 
+import com.google.common.base.Stopwatch;
 import io.quorate.command.Limits;
 import io.quorate.etcd.proto.LeaseGrantRequest;
 import io.quorate.etcd.proto.LeaseGrantResponse;
@@ -23,11 +24,8 @@ import io.quorate.proto.v1.LeaseKeepAlive;
 import io.quorate.proto.v1.LeaseList;
 import io.quorate.proto.v1.LeaseRevoke;
 import io.quorate.proto.v1.Operation;
-import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.server.api.ExceptionCauses;
-import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.rpc.RpcStream;
 import java.util.ArrayDeque;
@@ -36,7 +34,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -45,8 +42,34 @@ final class EtcdLeases {
   /** The minimum that etcd derives from its default election timeout. */
   private static final long MIN_TTL_SECONDS = 2;
 
+  /**
+   * The time that is added to each lease, so that a reply can report the full TTL if its commit has
+   * taken no longer. etcd's leases last up to as much longer, because it checks them every 500 ms.
+   */
+  private static final long COMMIT_ALLOWANCE_MS = 500;
+
   /** The estimated heap for one lease in a list. */
   private static final long LISTED_LEASE_BYTES = 200;
+
+  /**
+   * A grant or renewal. Its time counts from its log entry, whereas etcd's clients count the TTL
+   * from the reply, which may therefore report only the time that is certain to remain.
+   *
+   * @param ttlMs the lease's full time, or 0 if it does not exist
+   * @param sinceRequest started before the log entry was created
+   */
+  private record Renewal(long id, long ttlMs, Stopwatch sinceRequest) {
+    long remainingSeconds() {
+      return (ttlMs - 1 - sinceRequest.elapsed().toMillis()) / 1000;
+    }
+
+    /** Returns the TTL for a reply. It is 0 only if the lease is gone, as clients assume. */
+    long reportedTtl() {
+      long seconds = remainingSeconds();
+      require(seconds > 0 || ttlMs == 0, EtcdError.TIMEOUT);
+      return Math.max(0, seconds);
+    }
+  }
 
   private EtcdLeases() {}
 
@@ -68,14 +91,38 @@ final class EtcdLeases {
   static CompletableFuture<LeaseGrantResponse> grant(LeaseGrantRequest request, EtcdCall call) {
     long seconds = Math.max(MIN_TTL_SECONDS, request.getTTL());
     require(seconds <= Limits.LOGGED_LEASE_TTL_MAX_MS / 1000, EtcdError.LEASE_TTL_TOO_LARGE);
-    var grant = LeaseGrant.newBuilder().setLeaseId(request.getID()).setTtlMs(seconds * 1000);
+    long ttlMs = Math.min(seconds * 1000 + COMMIT_ALLOWANCE_MS, Limits.LOGGED_LEASE_TTL_MAX_MS);
+    var grant = LeaseGrant.newBuilder().setLeaseId(request.getID()).setTtlMs(ttlMs);
+    var sinceRequest = Stopwatch.createStarted();
     return call.write(Operation.newBuilder().setLeaseGrant(grant).build())
-        .thenApply(result ->
+        .thenCompose(result -> {
+          var granted = new Renewal(result.getLease().getLeaseId(), ttlMs, sinceRequest);
+          // After an election or a pause, a renewal restores the TTL that the client asked for.
+          return granted.remainingSeconds() >= seconds
+              ? CompletableFuture.completedFuture(granted)
+              : renew(granted.id, call)
+                  .handle((again, _) -> again == null || again.ttlMs == 0 ? granted : again);
+        })
+        .thenApply(lease ->
             LeaseGrantResponse.newBuilder()
-                .setHeader(call.header(result))
-                .setID(result.getLease().getLeaseId())
-                .setTTL(seconds)
+                .setHeader(call.member().header())
+                .setID(lease.id)
+                .setTTL(lease.reportedTtl())
                 .build());
+  }
+
+  /** Does not wait until this member has applied the renewal, so that its lag ends no lease. */
+  private static CompletableFuture<Renewal> renew(long id, EtcdCall call) {
+    var sinceRequest = Stopwatch.createStarted();
+    var renewal =
+        Operation.newBuilder().setLeaseKeepAlive(LeaseKeepAlive.newBuilder().setLeaseId(id));
+    return call.commit(renewal.build(), () -> {})
+        .thenApply(result -> result.getLease().getTtlMs())
+        .exceptionallyCompose(failure ->
+            EtcdError.hasCode(failure, ErrorCode.NOT_FOUND)
+                ? CompletableFuture.completedFuture(0L)
+                : CompletableFuture.failedFuture(failure))
+        .thenApply(ttlMs -> new Renewal(id, ttlMs, sinceRequest));
   }
 
   private static CompletableFuture<LeaseRevokeResponse> revoke(
@@ -124,7 +171,8 @@ final class EtcdLeases {
               .setHeader(call.header(reply))
               .setID(request.getID())
               // etcd rounds down, and never reports a lease's full TTL.
-              .setTTL(lease.getFound() ? (lease.getRemainingMs() - 1) / 1000 : -1)
+              .setTTL(
+                  lease.getFound() ? (lease.getRemainingMs() - COMMIT_ALLOWANCE_MS - 1) / 1000 : -1)
               .setGrantedTTL(lease.getTtlMs() / 1000)
               .addAllKeys(lease.getAttachedKeysList())
               .build();
@@ -171,7 +219,7 @@ final class EtcdLeases {
     private static final int MAX_PENDING = 128;
 
     private final EtcdCall call;
-    private final Queue<CompletableFuture<LeaseKeepAliveResponse>> pending = new ArrayDeque<>();
+    private final Queue<CompletableFuture<Renewal>> pending = new ArrayDeque<>();
     private boolean halfClosed;
 
     KeepAlives(EtcdCall call) {
@@ -180,7 +228,7 @@ final class EtcdLeases {
 
     @Override
     public CompletableFuture<?> receive(LeaseKeepAliveRequest request) {
-      CompletableFuture<LeaseKeepAliveResponse> response = renew(request.getID());
+      CompletableFuture<Renewal> response = renew(request.getID(), call);
       pending.add(response);
       NodeThreads.whenDone(response, (_, _) -> call.wake());
       return pending.size() < MAX_PENDING
@@ -188,30 +236,17 @@ final class EtcdLeases {
           : pending.element();
     }
 
-    private CompletableFuture<LeaseKeepAliveResponse> renew(long id) {
-      var renewal =
-          Operation.newBuilder().setLeaseKeepAlive(LeaseKeepAlive.newBuilder().setLeaseId(id));
-      return call.writeIdempotent(renewal.build())
-          .exceptionally(KeepAlives::emptyIfNotFound)
-          .thenApply(result ->
-              LeaseKeepAliveResponse.newBuilder()
-                  .setHeader(call.header(result))
-                  .setID(id)
-                  .setTTL(result.getLease().getTtlMs() / 1000)
-                  .build());
-    }
-
-    private static OperationResult emptyIfNotFound(Throwable failure) {
-      if (ExceptionCauses.of(failure) instanceof RequestException e
-          && e.error().getCode() == ErrorCode.NOT_FOUND) {
-        return e.error().getWrite().getResult();
-      }
-      throw new CompletionException(ExceptionCauses.of(failure));
-    }
-
     @Override
     public @Nullable LeaseKeepAliveResponse poll(int maxBytes) {
-      return !pending.isEmpty() && pending.element().isDone() ? pending.remove().join() : null;
+      if (pending.isEmpty() || !pending.element().isDone()) {
+        return null;
+      }
+      Renewal renewal = pending.remove().join();
+      return LeaseKeepAliveResponse.newBuilder()
+          .setHeader(call.member().header())
+          .setID(renewal.id)
+          .setTTL(renewal.reportedTtl())
+          .build();
     }
 
     @Override

@@ -5,6 +5,7 @@ import com.google.common.hash.Hashing;
 import com.google.common.net.HostAndPort;
 import io.quorate.engine.Engine;
 import io.quorate.etcd.proto.ResponseHeader;
+import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.health.MemberHealth;
@@ -16,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -77,6 +79,11 @@ public final class EtcdMember {
 
   long appliedIndex() {
     return state.applied().index();
+  }
+
+  /** Returns a future that completes once this node has applied a committed write. */
+  CompletableFuture<Void> awaitApplied(ConsistencyToken write) {
+    return state.awaitApplied(write.getIndex());
   }
 
   /**

@@ -1,7 +1,6 @@
 package io.quorate.server.etcd;
 
 import io.quorate.proto.v1.Operation;
-import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
@@ -54,9 +53,9 @@ final class RetriedWrite {
     this.executor = executor;
   }
 
-  CompletableFuture<OperationResult> start() {
+  CompletableFuture<WriteReply> start() {
     attempt();
-    return reply.thenApply(done -> WriteApi.requireAccepted(done).getResult());
+    return reply.thenApply(WriteApi::requireAccepted);
   }
 
   private void attempt() {

@@ -42,6 +42,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /**
  * Serves the streams that peers open to this node, and dispatches each frame to the handler that is
@@ -125,9 +126,18 @@ public final class PeerRequestDispatcher implements AutoCloseable {
         });
   }
 
-  /** Registers the API that executes the writes that other members forward to this node. */
-  public void onForwardedWrites(WriteApi api, RequestMemoryLimiter limiter) {
-    onRequest(KindCase.FORWARD, (peer, frame) -> forward(api, limiter, frame.getForward(), peer));
+  /**
+   * Registers the API that executes the writes that other members forward to this node.
+   *
+   * @param onReply receives the ID of the member before each reply to it; must not block
+   */
+  public void onForwardedWrites(
+      WriteApi api, RequestMemoryLimiter limiter, Consumer<String> onReply) {
+    onRequest(
+        KindCase.FORWARD,
+        (peer, frame) ->
+            forward(api, limiter, frame.getForward(), peer)
+                .whenComplete((_, _) -> onReply.accept(peer)));
   }
 
   /**

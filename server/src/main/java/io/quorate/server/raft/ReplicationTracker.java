@@ -62,6 +62,7 @@ public final class ReplicationTracker {
     private boolean replied;
     private volatile boolean backlogged;
     private volatile Runnable wake = () -> {};
+    private volatile Runnable expediteCommit = () -> {};
 
     /** Returns whether the follower has reported that it is far behind in applying entries. */
     public boolean isBacklogged() {
@@ -71,6 +72,11 @@ public final class ReplicationTracker {
     /** Sets the callback that wakes the leader thread that replicates the log to this follower. */
     public void setWakeCallback(Runnable appender) {
       wake = appender;
+    }
+
+    /** Sets the callback that sends the commit index to this follower without the usual delay. */
+    public void setExpediteCallback(Runnable appender) {
+      expediteCommit = appender;
     }
 
     private Member(String peer) {
@@ -125,6 +131,17 @@ public final class ReplicationTracker {
       all = List.copyOf(members.values());
     }
     all.forEach(member -> member.wake.run());
+  }
+
+  /** Has the commit index sent to a member at once, because a client waits for it there. */
+  public void expediteCommit(String peer) {
+    Member member;
+    synchronized (this) {
+      member = members.get(peer);
+    }
+    if (member != null) {
+      member.expediteCommit.run();
+    }
   }
 
   public synchronized void setBacklogged(String peer, boolean backlogged) {

@@ -12,7 +12,7 @@ package io.quorate.server.ratis;
  * long one is retried periodically.
  *
  * <p>There is one instance per log appender. Only the appender's thread uses it, except for {@link
- * #onCommit}.
+ * #onCommit}, {@link #expedite} and {@link #isExpedited}.
  */
 final class CommitNotificationTimer {
   static final long MIN_DELAY_MS = 2;
@@ -28,7 +28,8 @@ final class CommitNotificationTimer {
 
   static final int MAX_SHORT_DELAYS = 1024;
 
-  private long notifiedIndex = -1;
+  private volatile long notifiedIndex = -1;
+  private volatile long expeditedIndex = -1;
   private long pendingIndex = -1;
   private long pendingSinceNanos;
 
@@ -99,7 +100,9 @@ final class CommitNotificationTimer {
   }
 
   private void markNotified(long commitIndex) {
-    notifiedIndex = Math.max(notifiedIndex, commitIndex);
+    if (commitIndex > notifiedIndex) {
+      notifiedIndex = commitIndex;
+    }
     observedNanos = 0;
   }
 
@@ -121,8 +124,17 @@ final class CommitNotificationTimer {
     return Math.clamp((leftNanos + 999_999) / 1_000_000, 0, maxMs);
   }
 
+  /** Removes the delay until the follower has been sent the given commit index. */
+  void expedite(long commitIndex) {
+    expeditedIndex = commitIndex;
+  }
+
+  boolean isExpedited() {
+    return expeditedIndex > notifiedIndex;
+  }
+
   private long delayNanos() {
-    return 1_000_000 * delayMs();
+    return isExpedited() ? 0 : 1_000_000 * delayMs();
   }
 
   private boolean isPending(long commitIndex, long nowNanos) {

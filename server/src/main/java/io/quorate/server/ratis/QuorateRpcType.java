@@ -96,6 +96,7 @@ public final class QuorateRpcType implements RpcType {
                           ? division.getRaftLog().getFlushIndex()
                           : tracker.matchIndex(voter.toString())));
       member.setWakeCallback(appender::notifyLogAppender);
+      member.setExpediteCallback(appender::expediteCommit);
       return appender;
     }
 
@@ -380,8 +381,17 @@ public final class QuorateRpcType implements RpcType {
       if (hasUnsentCommit) {
         commitNotifier.onCommit(System.nanoTime());
       }
-      if (shouldSendAppendEntries() || (inLongSleep && (hasUnsentCommit || pacingMs() > 0))) {
+      if (shouldSendAppendEntries()
+          || (hasUnsentCommit && commitNotifier.isExpedited())
+          || (inLongSleep && (hasUnsentCommit || pacingMs() > 0))) {
         super.notifyLogAppender();
+      }
+    }
+
+    private void expediteCommit() {
+      if (isRunning()) {
+        commitNotifier.expedite(highWatermarkIndex());
+        notifyLogAppender();
       }
     }
 

@@ -81,7 +81,7 @@ public final class TestPeerServer implements AutoCloseable {
           return replies;
         };
     PeerRequestDispatcher dispatcher = new PeerRequestDispatcher(group, () -> healthy);
-    dispatcher.onForwardedWrites(write, ProcessResources.unshared().requests());
+    dispatcher.onForwardedWrites(write, ProcessResources.unshared().requests(), _ -> {});
     dispatcher.onRequest(
         KindCase.READ_INDEX_REQUEST,
         (_, _) -> {

@@ -23,6 +23,15 @@ class CommitNotificationTimerTest {
   }
 
   @Test
+  void anExpeditedCommitIsDueAtOnceButTheNextOneIsNot() {
+    notifier.expedite(7);
+    assertEquals(0, notifier.waitMs(7, 0, HEARTBEAT_MS));
+    assertTrue(notifier.isDue(7, 0));
+    notifier.onEmptyAppendSent(7);
+    assertFalse(notifier.isDue(8, MS));
+  }
+
+  @Test
   void regularAppendCancelsTheNotification() {
     assertFalse(notifier.isDue(7, 0));
     notifier.onAppendSent(7, false, 0);

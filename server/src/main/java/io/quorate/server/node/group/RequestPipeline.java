@@ -16,6 +16,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.WriteApi;
 import io.quorate.server.cluster.status.DiskFullPolicy;
+import io.quorate.server.config.EtcdSettings;
 import io.quorate.server.config.RequestSettings;
 import io.quorate.server.health.ReadProbe;
 import io.quorate.server.raft.CommitPolicy;
@@ -134,7 +135,9 @@ final class RequestPipeline {
     core.dispatcher.onForwardedWrites(
         new AuthorizedKv(
             core.node.authorizer(), core.node.tracing().decorate(core.node.load().decorate(api()))),
-        memory);
+        memory,
+        // A member replies to a write of etcd's API only after it has applied it.
+        core.config.get(EtcdSettings.ENABLED) ? core.tracker::expediteCommit : _ -> {});
     core.dispatcher.onRequest(
         KindCase.READ_INDEX_REQUEST,
         (peer, frame) ->
