@@ -1,5 +1,6 @@
 package io.quorate.e2e.etcd;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -17,6 +18,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -88,6 +90,36 @@ class SecuredEtcdctlIT extends EtcdctlCommands {
   }
 
   @Test
+  void aUserCanHaveTheCommonNameOfAKubernetesCertificate() throws Exception {
+    String system = "system:etcd-client";
+    Auth auth = cluster.client().admin().auth();
+    auth.createUser(system, List.of(name));
+    String password = auth.createToken(system, "etcdctl").secret();
+    cluster.awaitEqualDigests();
+    certificates.write("system", cluster.security().issueClient(system));
+    for (Etcdctl client :
+        List.of(
+            withCertificate("system"), anonymous.with("USER", system).with("PASSWORD", password))) {
+      assertEquals("OK", client.run("put app/a 1"));
+      assertFails(DENIED, client.start("put other/a 1"));
+    }
+  }
+
+  @Test
+  void sizesAndDefragmentationNeedPermissionsOnTheCluster() throws Exception {
+    assertFails(DENIED, user.start("defrag"));
+    admin.run("put other/flushed 1");
+    assertTrue(admin.run("defrag").startsWith("Finished defragmenting"));
+    // The compaction starts with a flush, which creates files.
+    await().until(() -> admin.json("endpoint status").findPath("dbSize").asLong() > 1);
+    assertEquals(1, user.json("endpoint status").findPath("dbSize").asLong());
+    await()
+        .until(
+            () -> Files.readString(node.data().resolve("audit.log")),
+            log -> log.contains("\"admin\",\"action\":\"etcdserverpb.Maintenance/Defragment\""));
+  }
+
+  @Test
   void aRangeMustBeEntirelyReadable() throws Exception {
     long revision = admin.revision("put app0 " + SECRET);
     assertFalse(user.run("get app/ app0").contains(SECRET));
@@ -135,6 +167,8 @@ class SecuredEtcdctlIT extends EtcdctlCommands {
     admin.run("put inbox/a " + SECRET);
     assertEquals("OK", user.run("put inbox/a 1"));
     assertEquals("1", user.run("del inbox/a"));
+    assertEquals("OK", user.run("put inbox/old/a 1"));
+    assertEquals("1", user.run("del inbox/old/ --prefix"));
     long revision = admin.revision("put config/a 1");
     for (String command : List.of("put config/a 2", "del config/a", "compaction " + revision)) {
       assertFails(DENIED, user.start(command));

@@ -9,6 +9,7 @@ import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.health.MemberHealth;
+import io.quorate.server.metrics.EtcdMetrics;
 import io.quorate.server.raft.MajorityCommitPolicy;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.Replicator;
@@ -35,6 +36,9 @@ public final class EtcdMember {
   final MemberHealth health;
   private final Supplier<Map<String, NodeStatus>> peers;
   private final NodeConfig config;
+  final Runnable startCompaction;
+  final EtcdMetrics metrics;
+
   private final LocalState state;
   private final ResponseHeader identity;
   private final AtomicLong highestTerm = new AtomicLong();
@@ -48,7 +52,11 @@ public final class EtcdMember {
       NodeConfig config,
       Predicate<String> isWitness,
       BooleanSupplier hasLeader,
-      Supplier<NodeStatus> status) {
+      Supplier<NodeStatus> status,
+      Runnable startCompaction,
+      EtcdMetrics metrics) {
+    this.metrics = metrics;
+    this.startCompaction = startCompaction;
     this.raft = raft;
     this.state = state;
     this.health = health;

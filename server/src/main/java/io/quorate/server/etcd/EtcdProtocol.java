@@ -88,7 +88,6 @@ final class EtcdProtocol {
           case "MoveLeader" -> "use `quorate leader step-down --to NODE`";
           case "Snapshot" -> "use `quorate backup create`";
           case "Hash", "HashKV" -> "use `quorate scrub`";
-          case "Defragment" -> "space is reclaimed automatically; see `quorate usage`";
           case "Downgrade" -> "use `quorate backup restore` with a backup of the older version";
           case "AuthEnable" -> "use `quorate auth enable`";
           case "AuthDisable" -> "use `quorate auth disable`";

@@ -162,6 +162,10 @@ public final class EtcdServer {
     if (stopping) {
       calledWhileStopping = true;
     }
+    Backend serving = backend;
+    if (serving != null) {
+      serving.member.metrics.observe(call);
+    }
     Caller caller = EtcdAuth.callerOf(call);
     call.mapErrors(
         failure -> EtcdError.of(errors.toError(failure), caller, call.method().isStreaming()));

@@ -1,8 +1,11 @@
 package io.quorate.server.etcd;
 
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.quorate.etcd.proto.AlarmRequest;
 import io.quorate.etcd.proto.AlarmResponse;
 import io.quorate.etcd.proto.AlarmType;
+import io.quorate.etcd.proto.DefragmentRequest;
+import io.quorate.etcd.proto.DefragmentResponse;
 import io.quorate.etcd.proto.MemberListRequest;
 import io.quorate.etcd.proto.MemberListResponse;
 import io.quorate.etcd.proto.StatusRequest;
@@ -11,17 +14,27 @@ import io.quorate.proto.v1.Empty;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.server.admission.Admission;
+import io.quorate.server.api.Caller;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.rpc.AsyncCalls;
+import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.Rule;
 import io.quorate.status.NodeState;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Serves the member list, and this member's status and alarms. */
+/** Serves the member list, and this member's status, alarms and defragmentation. */
 record EtcdStatus(Admission admission) {
+  private static final String DEFRAGMENT = "etcdserverpb.Maintenance/Defragment";
+
+  /**
+   * Replaces a size that the caller may not see. It is not 0, because etcdctl 3.6 divides by it.
+   */
+  private static final long HIDDEN_SIZE = 1;
+
   /** A cheap linearizable read that every user may make. */
   private static final ReadRequest BARRIER =
       ReadRequest.newBuilder().setHistory(Empty.getDefaultInstance()).build();
@@ -31,7 +44,9 @@ record EtcdStatus(Admission admission) {
     router.unary(
         "Status",
         StatusRequest.getDefaultInstance(),
-        (_, call) -> CompletableFuture.supplyAsync(() -> status(call.member()), AsyncCalls.SCANS));
+        (_, call) -> CompletableFuture.supplyAsync(() -> status(call), AsyncCalls.SCANS));
+    router.unary(
+        "Defragment", DefragmentRequest.getDefaultInstance(), (_, call) -> defragment(call));
     router.unary(
         "Alarm",
         AlarmRequest.getDefaultInstance(),
@@ -77,15 +92,37 @@ record EtcdStatus(Admission admission) {
     return response.build();
   }
 
-  private static StatusResponse status(EtcdMember member) {
+  /** Does not wait for the compaction, because etcdctl would time out after 5 s. */
+  private CompletableFuture<DefragmentResponse> defragment(EtcdCall call) {
+    Authorizer authorizer = admission.authorizer();
+    Caller admin = authorizer.authorize(call.caller(), Rule.CLUSTER_ADMIN, DEFRAGMENT);
+    EtcdMember member = call.member();
+    var started =
+        CompletableFuture.runAsync(
+            () -> {
+              authorizer.confirm(
+                  admin, "node compact " + member.raft.membership().nameOf(member.raft.self()));
+              member.startCompaction.run();
+            },
+            AsyncCalls.VIRTUAL_THREADS);
+    authorizer
+        .audit()
+        .adminAction(admin, DEFRAGMENT, JsonNodeFactory.instance.objectNode(), started);
+    return started.thenApply(_ -> DefragmentResponse.getDefaultInstance());
+  }
+
+  private StatusResponse status(EtcdCall call) {
+    EtcdMember member = call.member();
     NodeStatus status = member.status.get();
+    long size =
+        admission.authorizer().readsCluster(call.caller()) ? status.getDataBytes() : HIDDEN_SIZE;
     var header = member.header();
     var response =
         StatusResponse.newBuilder()
             .setHeader(header)
             .setVersion(EtcdProtocol.VERSION)
-            .setDbSize(status.getDataBytes())
-            .setDbSizeInUse(status.getDataBytes())
+            .setDbSize(size)
+            .setDbSizeInUse(size)
             .setRaftTerm(header.getRaftTerm())
             .setRaftIndex(status.getCommitIndex())
             .setRaftAppliedIndex(status.getAppliedIndex())

@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
+import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.quorate.engine.Engine;
@@ -21,6 +22,7 @@ import io.quorate.server.raft.Leadership;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.server.storage.state.StateAccess;
 import io.quorate.status.FaultKind;
+import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +35,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
+import java.util.stream.IntStream;
 
 /**
  * Holds all meters of a node in one registry. Register each component once, then call {@link
@@ -61,6 +64,7 @@ public final class Metrics implements AutoCloseable {
   private final DistributionSummary entryOperations;
   private final DistributionSummary entryBytes;
   private final Meters meters = new Meters(registry);
+  private final LeaderChangeCounter leaderChanges = new LeaderChangeCounter();
 
   /**
    * Creates a node's meter registry with the process and JVM meters. The Raft library, Apache
@@ -71,7 +75,14 @@ public final class Metrics implements AutoCloseable {
   public Metrics(String cluster, String node, String peerId, ProcessResources resources) {
     this.node = node;
     this.peerId = peerId;
-    registry.config().commonTags("cluster", cluster, "node", node);
+    // etcd's alerts aggregate over members by dropping only the labels that they know.
+    var common = MeterFilter.commonTags(Tags.of("cluster", cluster, "node", node));
+    registry
+        .config()
+        .meterFilter(
+            MeterFilter.forMeters(
+                id -> !id.getName().startsWith("etcd.") && !id.getName().startsWith("grpc.server."),
+                common));
     process = new ProcessMetrics(registry, resources);
     RequestCounters.register(registry);
     entryOperations =
@@ -150,12 +161,36 @@ public final class Metrics implements AutoCloseable {
           "reason",
           reason.toString());
     }
-    var changes = new LeaderChangeCounter();
-    replicator.onLeadershipChange(() -> changes.observe(replicator.leadership()));
+    replicator.onLeadershipChange(() -> leaderChanges.observe(replicator.leadership()));
     meters.counter(
         "quorate.raft.leader.changes",
         "Elections and promotions that this node has seen since its first leader",
-        changes);
+        leaderChanges);
+  }
+
+  /** Registers the meters of etcd that its standard alerts use, and that mean the same here. */
+  public void etcd(BooleanSupplier hasLeader, LocalState state) {
+    meters.flag("etcd.server.has.leader", "The same as quorate_raft_has_leader", hasLeader);
+    meters.counter(
+        "etcd.server.leader.changes.seen",
+        "The same as quorate_raft_leader_changes_total",
+        leaderChanges);
+    engineGauge(
+        "etcd.mvcc.db.total.size.in.bytes",
+        "The same as quorate_data_size_bytes",
+        state,
+        it -> it.stats().diskBytes());
+    Timer.builder(EtcdMetrics.FSYNC)
+        .description("Time of an fsync of the Raft log")
+        .serviceLevelObjectives(
+            IntStream.range(0, 14)
+                .mapToObj(i -> Duration.ofMillis(1L << i))
+                .toArray(Duration[]::new))
+        .register(registry);
+  }
+
+  public EtcdMetrics etcdCalls() {
+    return new EtcdMetrics(registry);
   }
 
   public void selfCheckFailures(LongSupplier failures) {

@@ -9,6 +9,7 @@ import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
+import io.quorate.server.metrics.EtcdMetrics;
 import io.quorate.server.metrics.Metrics;
 import java.util.Locale;
 import java.util.Map;
@@ -91,11 +92,15 @@ final class MicrometerRegistry implements RatisMetricRegistry {
       return UNTIMED;
     }
     Timer timer = (Timer) meters.computeIfAbsent(name, this::newTimer);
+    Timer etcdTimer = name.equals("syncTime") ? registry.find(EtcdMetrics.FSYNC).timer() : null;
     return () -> {
       long start = System.nanoTime();
       return () -> {
         long nanos = System.nanoTime() - start;
         timer.record(nanos, TimeUnit.NANOSECONDS);
+        if (etcdTimer != null) {
+          etcdTimer.record(nanos, TimeUnit.NANOSECONDS);
+        }
         return nanos;
       };
     };

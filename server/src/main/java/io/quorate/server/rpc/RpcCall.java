@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -55,6 +56,7 @@ public abstract class RpcCall {
   private Function<Message, CompletableFuture<?>> receiver = CompletableFuture::completedFuture;
   private RequestMemoryLimiter.@Nullable Reservation requestMemory;
   private boolean requestsEnded;
+  private Consumer<Code> endListener = _ -> {};
 
   protected RpcCall(RpcMethod method, Caller sender, Executor executor) {
     this.method = method;
@@ -212,7 +214,9 @@ public abstract class RpcCall {
   private void end(@Nullable Throwable cause) {
     if (ended.complete(null)) {
       try {
-        finish(cause == null ? null : toError(cause));
+        RpcException error = cause == null ? null : toError(cause);
+        endListener.accept(error == null ? Code.OK : error.code());
+        finish(error);
       } finally {
         discardTail();
         if (stream != null) {
@@ -235,6 +239,11 @@ public abstract class RpcCall {
   /** Sets how failures are reported. Until then, the call may fail only with an RpcException. */
   public final void mapErrors(Function<Throwable, RpcException> mapper) {
     errors = mapper;
+  }
+
+  /** Sets the listener for the call's final status. Must run on the {@link #executor}. */
+  public final void onEnd(Consumer<Code> listener) {
+    endListener = listener;
   }
 
   /** Admits the call until it ends, or throws. A revocation of its caller's access ends it. */

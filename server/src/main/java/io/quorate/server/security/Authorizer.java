@@ -204,6 +204,11 @@ public final class Authorizer {
     }
   }
 
+  /** Returns whether an authorized caller may see the cluster's status. Audits nothing. */
+  public boolean readsCluster(Caller caller) {
+    return authenticate(policy(), caller).permissions().readsCluster();
+  }
+
   /**
    * Counts a request toward the rate limit of an authorized caller.
    *

@@ -292,7 +292,9 @@ public final class Group implements AutoCloseable {
         core.config,
         core.memberCache::isWitness,
         core::hasLeader,
-        this::status);
+        this::status,
+        storage::startCompaction,
+        core.metrics.etcdCalls());
   }
 
   public TopologySource topology() {

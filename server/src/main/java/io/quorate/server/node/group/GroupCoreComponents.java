@@ -13,6 +13,7 @@ import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.config.ElectionSettings;
+import io.quorate.server.config.EtcdSettings;
 import io.quorate.server.config.IntendedRole;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.NodeSettings;
@@ -208,6 +209,9 @@ final class GroupCoreComponents implements Proposer.Source {
 
     metrics.raft(replicator, state);
     metrics.leadership(replicator, this::hasLeader);
+    if (config.get(EtcdSettings.ENABLED)) {
+      metrics.etcd(this::hasLeader, state);
+    }
     metrics.selfCheckFailures(replicator.selfCheck()::failureCount);
     metrics.witness(witness);
     metrics.replication().peerConnections(replicator, peerConnections::roundTrip);

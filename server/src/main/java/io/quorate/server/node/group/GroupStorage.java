@@ -3,6 +3,8 @@ package io.quorate.server.node.group;
 import io.quorate.proto.internal.v1.MinMatchIndex;
 import io.quorate.proto.internal.v1.PeerFrame.KindCase;
 import io.quorate.proto.v1.NodeStatus;
+import io.quorate.server.api.ExceptionCauses;
+import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.ReplicationSettings;
 import io.quorate.server.config.StorageSettings;
 import io.quorate.server.ratis.LogPurger;
@@ -15,7 +17,9 @@ import io.quorate.server.replication.snapshot.EngineSnapshotFactory;
 import io.quorate.server.replication.snapshot.FullSyncRetention;
 import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.replication.snapshot.StagedSnapshot;
+import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.storage.index.SearchIndexes;
+import io.quorate.server.storage.state.StateCompactor;
 import io.quorate.server.storage.state.StateFlusher;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -23,19 +27,25 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Manages a Raft group's storage: it flushes the state machine to disk, purges the Raft log, and
  * serves and downloads snapshots.
  */
 final class GroupStorage {
+  private static final Logger LOG = LoggerFactory.getLogger(GroupStorage.class);
   private static final Duration PURGE_INTERVAL = Duration.ofSeconds(2);
 
   /** The source of snapshots for members that need entries that have been purged from the log. */
   final SnapshotServer.Origin snapshots;
 
   private final GroupCoreComponents core;
+  private final AtomicBoolean isCompacting = new AtomicBoolean();
   private final MinMatchIndexTracker minMatchIndex;
   private final LogRetention retention;
   private final FullSyncRetention fullSyncs = new FullSyncRetention(System::nanoTime);
@@ -128,6 +138,26 @@ final class GroupStorage {
             core.config.get(StorageSettings.FLUSH_INTERVAL),
             core.node.disk()::usage));
     core.every(MinMatchIndexTracker.INTERVAL, minMatchIndex);
+  }
+
+  /** Compacts the state in the background, unless an earlier call is still doing so. */
+  void startCompaction() {
+    if (isCompacting.compareAndSet(false, true)) {
+      NodeThreads.whenDone(
+          CompletableFuture.runAsync(
+              () -> StateCompactor.compact(core.state, core.node.disk()::usage),
+              AsyncCalls.VIRTUAL_THREADS),
+          (_, failure) -> {
+            isCompacting.set(false);
+            if (failure == null) {
+              LOG.info("the requested compaction has finished");
+            } else {
+              LOG.warn(
+                  "the requested compaction is incomplete: {}",
+                  ExceptionCauses.of(failure).getMessage());
+            }
+          });
+    }
   }
 
   void startPurger() {
