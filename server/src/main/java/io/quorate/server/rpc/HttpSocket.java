@@ -117,7 +117,10 @@ public final class HttpSocket extends ChannelDuplexHandler {
 
   public void shutdownOutput() {
     var notified = tls == null ? channel.newSucceededFuture() : tls.closeOutbound();
-    var _ = notified.addListener(_ -> channel.shutdownOutput());
+    var _ =
+        notified.addListener(_ -> {
+          var _ = channel.shutdownOutput();
+        });
   }
 
   public void abort() {
