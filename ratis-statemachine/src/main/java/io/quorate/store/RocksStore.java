@@ -557,36 +557,47 @@ public final class RocksStore implements StateReader, AutoCloseable {
     private final RocksIterator rows;
     private final byte[] buffer = new byte[512];
 
+    /** The size of the value whose start is in the buffer, or -1 if it has not been read yet. */
+    private int valueSize;
+
     IteratorValue(RocksIterator rows) {
       this.rows = rows;
     }
 
+    /** Returns the key, and must be called first at each position. */
     Bytes key() {
+      valueSize = -1;
       int size = rows.key(buffer);
       return Bytes.wrap(size <= buffer.length ? Arrays.copyOf(buffer, size) : rows.key());
     }
 
     @Override
     public int size() {
-      return rows.value(Bytes.EMPTY.array());
+      if (valueSize < 0) {
+        valueSize = rows.value(buffer);
+      }
+      return valueSize;
     }
 
     @Override
     public Bytes bytes() {
-      int size = rows.value(buffer);
-      return Bytes.wrap(size <= buffer.length ? Arrays.copyOf(buffer, size) : rows.value());
+      return head(size());
     }
 
-    @Override
+  @Override
     public void copyTo(byte[] target) {
       rows.value(target);
     }
 
     @Override
     public Bytes head(int length) {
-      byte[] head = new byte[length];
-      int size = rows.value(head);
-      return Bytes.wrap(size >= length ? head : Arrays.copyOf(head, size));
+      int size = Math.min(length, size());
+      if (size <= buffer.length) {
+        return Bytes.wrap(Arrays.copyOf(buffer, size));
+      }
+      byte[] head = new byte[size];
+      rows.value(head);
+      return Bytes.wrap(head);
     }
   }
 
