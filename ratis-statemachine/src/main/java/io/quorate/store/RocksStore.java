@@ -584,7 +584,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
       return head(size());
     }
 
-  @Override
+    @Override
     public void copyTo(byte[] target) {
       rows.value(target);
     }

@@ -60,7 +60,7 @@ public final class EtcdServer {
       NodeConfig config, Admission admission, GrpcErrorMapper errors, NodeHealth health) {
     this.admission = admission;
     this.errors = errors;
-    
+
     this.health = health;
     this.router = new EtcdRouter(this::open, new EtcdPages(admission, health));
     new EtcdKv(config).register(router);

@@ -14,8 +14,8 @@ import io.quorate.server.http.route.ApiJson;
 import io.quorate.server.http.route.DisconnectMonitor;
 import io.quorate.server.http.route.HttpException;
 import io.quorate.server.rpc.AsyncCalls;
-import io.quorate.server.rpc.ReplyTail;
 import io.quorate.server.rpc.HttpSocket;
+import io.quorate.server.rpc.ReplyTail;
 import io.quorate.server.rpc.RpcCall;
 import io.quorate.server.rpc.RpcException;
 import io.quorate.server.rpc.RpcMethod;
@@ -153,10 +153,9 @@ final class GatewayCall extends RpcCall {
   }
 
   private void beginLongRequest() {
-    
 
-  EndPoint client = client();
-    
+    EndPoint client = client();
+
     Request.addCompletionListener(
         request,
         _ -> {
