@@ -33,7 +33,7 @@ public record Entry(
    * limits the results that replays add to a session, and never nests the results of resolves.
    *
    * <p>Version 3 has the large operations of {@link io.quorate.store.WorkBudget.Limit}, and allows
-   * longer keys, longer leases and larger transactions.
+   * longer keys, longer leases, larger transactions, and colons in user names.
    */
   public static final int VERSION = latestVersion();
 

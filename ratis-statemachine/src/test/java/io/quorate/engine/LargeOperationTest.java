@@ -20,6 +20,7 @@ import io.quorate.proto.v1.OperationResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -170,7 +171,7 @@ class LargeOperationTest extends EngineFixture {
   }
 
   /** Checks the store, the header table, the digest, and the cache, which it also fills. */
-  private void assertState(TreeSet<Integer> model, int[] used) {
+  private void assertState(Set<Integer> model, int[] used) {
     assertEquals(model.size(), driver.engine.countKeys());
     try (StateView view = driver.engine.view()) {
       var records = view.scan(Bytes.EMPTY, Bytes.EMPTY, 0, Long.MAX_VALUE, true).records();

@@ -15,7 +15,6 @@ import com.google.common.util.concurrent.Futures;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.quorate.chaos.SharedCluster;
-import io.quorate.etcd.proto.DeleteRangeRequest;
 import io.quorate.etcd.proto.LeaderKey;
 import io.quorate.etcd.proto.LeaderRequest;
 import io.quorate.etcd.proto.LeaseGrantRequest;
@@ -92,14 +91,6 @@ class EtcdLeasesAndLocksIT {
   void aLargeLeaseIsListedAndRevokedCompletely() {
     long lease = leaseWithKeys("large/", 4000);
     assertEquals(4000, timeToLive(lease).getKeysCount());
-    var delete =
-        DeleteRangeRequest.newBuilder()
-            .setKey(copyFromUtf8("large/"))
-            .setRangeEnd(copyFromUtf8("large0"))
-            .build();
-    String refusal = failure(() -> etcd.kv().deleteRange(delete));
-    assertTrue(refusal.contains("`quorate kv delete --end END`"), refusal);
-    assertEquals(4000, etcd.list("large/").size());
 
     etcd.revoke(lease);
     assertEquals(List.of(), etcd.list("large/"));

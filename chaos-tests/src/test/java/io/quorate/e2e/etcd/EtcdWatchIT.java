@@ -189,7 +189,7 @@ class EtcdWatchIT {
         "mvcc: duplicate watch ID provided on the WatchStream", stream.refusal("watch_id: 2"));
     assertEquals("mvcc: watcher range is empty", stream.refusal("key: 'b' range_end: 'b'"));
     assertTrue(stream.refusal("start_revision: -1").endsWith("has been compacted"));
-    assertTrue(stream.refusal("key: '" + "k".repeat(5000) + "'").contains("5000 bytes"));
+    assertTrue(stream.refusal("key: '" + "k".repeat(20_000) + "'").contains("20000 bytes"));
 
     List.of(99, 0, 2).forEach(id -> stream.send("cancel_request { watch_id: " + id + "}"));
     assertEquals(0, stream.next().getWatchId());
