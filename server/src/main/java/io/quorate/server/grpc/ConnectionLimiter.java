@@ -62,8 +62,13 @@ final class ConnectionLimiter implements ProtocolNegotiator {
   private static final ByteBuffer HTTP2_PREFACE_START = US_ASCII.encode("PRI");
 
   private static final String HTTP_TLS_REQUIRED =
-      "HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Length: 37\r\n\r\n"
-          + "this port requires TLS; use https://\n";
+      """
+      HTTP/1.1 400 Bad Request\r
+      Connection: close\r
+      Content-Length: 37\r
+      \r
+      this port requires TLS; use https://
+      """;
 
   /** The receiver of a port's HTTP/1.1 connections, and the limit toward which they count. */
   record Http(Consumer<HttpSocket> server, ConnectionSlots slots) {}
