@@ -1,5 +1,6 @@
 package io.quorate.store;
 
+import java.util.LinkedHashMap;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
@@ -48,7 +49,7 @@ public final class Batch implements StateReader {
   private final RangeSet<Bytes> deletedKeys = TreeRangeSet.create();
 
   /** For each bucket of the digest, the sum of the hashes of those keys. */
-  private final Map<Integer, Hash128> deletedHashes = new HashMap<>();
+  private final Map<Integer, Hash128> deletedHashes = new LinkedHashMap<>();
 
   private int savepoints;
   private int version = Entry.VERSION;

@@ -26,7 +26,7 @@ final class LargeRevision {
   private final @Nullable ReplyTail tail;
   private final Queue<WatchResponse> responses = new ArrayDeque<>();
   private final WatchResponse.Builder head = WatchResponse.newBuilder();
-  private @Nullable CompletableFuture<?> awaited;
+  private CompletableFuture<?> wakeUp = CompletableFuture.completedFuture(null);
   private boolean hasLastPage;
   private boolean hasSentFragment;
 
@@ -79,8 +79,8 @@ final class LargeRevision {
     if (ready.isDone()) {
       return true;
     }
-    if (!ready.equals(awaited)) {
-      awaited = ready;
+    if (wakeUp.isDone()) {
+      wakeUp = ready;
       NodeThreads.whenDone(ready, (_, _) -> call.wake());
     }
     return false;

@@ -224,8 +224,9 @@ final class HttpRequestExchange {
     if (request.getConnectionMetaData().getConnector() instanceof LocalConnector) {
       return; // HttpWarmup uses no socket.
     }
+    HttpSocket socket = GatewayServer.socketOf(request);
     try {
-      if (GatewayServer.socketOf(request) instanceof HttpSocket socket) {
+      if (socket != null) {
         socket.admit(host);
       } else {
         HttpConnectionLimit.of(request).admit(request, host);
@@ -351,7 +352,8 @@ final class HttpRequestExchange {
 
   /** Returns the connection's TLS session, or null for a plaintext connection. */
   @Nullable SSLSession tlsSession() {
-    if (GatewayServer.socketOf(request) instanceof HttpSocket socket) {
+    HttpSocket socket = GatewayServer.socketOf(request);
+    if (socket != null) {
       return socket.tlsSession();
     }
     return request.getConnectionMetaData().getConnection().getEndPoint()
@@ -436,7 +438,8 @@ final class HttpRequestExchange {
     responseHeaders.forEach(response.getHeaders()::put);
     reply.headers().forEach(response.getHeaders()::put);
     response.getHeaders().put(HttpHeader.CONTENT_TYPE, reply.type());
-    if (GatewayServer.socketOf(request) instanceof HttpSocket socket && socket.isClosing()) {
+    HttpSocket socket = GatewayServer.socketOf(request);
+    if (socket != null && socket.isClosing()) {
       response.getHeaders().put(HttpHeader.CONNECTION, "close");
     }
     EventSource events = reply.events();

@@ -58,6 +58,7 @@ public final class ReplyTail implements AutoCloseable {
   }
 
   /** Appends an element, or throws RESULT_TOO_LARGE if the node could never hold the reply. */
+  @SuppressWarnings("MustBeClosedChecker") // freeFirst closes the arenas.
   public synchronized void add(Message element) {
     requireOpen();
     for (ByteBuffer part : encoder.apply(element)) {

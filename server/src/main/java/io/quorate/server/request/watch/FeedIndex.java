@@ -131,10 +131,10 @@ final class FeedIndex {
         match(Kind.RANGE, key.substring(0, length), mutation);
       }
     }
-    if (batch.partial()) {
-      return List.of();
-    }
     var changed = new ArrayList<Feed>();
+    if (batch.partial()) {
+      return changed;
+    }
     long budget = EVENTS_PER_BATCH + (long) EVENTS_PER_CHANGE * batch.mutations().size();
     var leastCrowdedFirst = new ArrayList<>(matches.entrySet());
     leastCrowdedFirst.sort(Comparator.comparingInt(entry -> routes.get(entry.getKey()).size()));

@@ -23,7 +23,7 @@ record Mutation(WatchCursor cursor, Change change) {
   }
 
   long heapBytes() {
-    return WatchApi.EVENT_OVERHEAD_BYTES + change.getSerializedSize();
+    return (long) WatchApi.EVENT_OVERHEAD_BYTES + change.getSerializedSize();
   }
 
   boolean isKey() {
