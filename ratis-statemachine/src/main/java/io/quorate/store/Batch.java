@@ -1,5 +1,7 @@
 package io.quorate.store;
 
+import org.rocksdb.RocksDBException;
+import org.rocksdb.WriteBatch;
 import java.util.LinkedHashMap;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
@@ -34,6 +36,8 @@ import org.jspecify.annotations.Nullable;
 public final class Batch implements StateReader {
   private static final List<ColumnFamily> COLUMN_FAMILIES = List.of(ColumnFamily.values());
 
+  private static final long MAX_BUFFERED_BYTES = 8 << 20;
+
   private final RocksStore store;
   private final long term;
   private final long index;
@@ -55,6 +59,7 @@ public final class Batch implements StateReader {
   private int version = Entry.VERSION;
   private long revision;
   private long stagedBytes;
+  private long retainedBytes;
   private @Nullable Deque<Runnable> undo;
 
   private record Appended(ColumnFamily columnFamily, Bytes key, Bytes value) {}
@@ -460,10 +465,12 @@ public final class Batch implements StateReader {
 
   private void write(Slot slot, @Nullable Bytes value, @Nullable Hash128 hash) {
     budget.write(slot.key.size() + (value == null ? 0 : value.size()));
-    budget.retain(
-        (slot.written ? 0 : WorkBudget.RECORD_HEAP_BYTES + slot.key.size())
-            + (value == null ? 0 : value.size())
-            - (slot.value == null ? 0 : slot.value.size()));
+    // The garbage collector can round a large array up to twice its size.
+    long added =
+        (slot.written ? 0L : WorkBudget.RECORD_HEAP_BYTES + slot.key.size())
+            + 2L * ((value == null ? 0 : value.size()) - (slot.value == null ? 0 : slot.value.size()));
+    budget.retain(added);
+    retainedBytes += added;
     if (undo != null && slot.savepoint != savepoints) {
       slot.savepoint = savepoints;
       boolean written = slot.written;
@@ -581,7 +588,7 @@ public final class Batch implements StateReader {
     for (BatchIndex batchIndex : slots.values()) {
       records += batchIndex.all().size();
     }
-    return records > WriteBuffer.MAX_RECORDS || hasDeletedRanges();
+    return records > WriteBuffer.MAX_RECORDS ;
   }
 
   /**
@@ -591,11 +598,8 @@ public final class Batch implements StateReader {
    */
   long moveTo(WriteBuffer buffer) {
     long before = buffer.bytes();
-    deletedKeys
-        .asRanges()
-        .forEach(range ->
-            buffer.deleteRange(ColumnFamily.KV, range.lowerEndpoint(), range.upperEndpoint()));
-    for (ColumnFamily columnFamily : COLUMN_FAMILIES) {
+
+  for (ColumnFamily columnFamily : COLUMN_FAMILIES) {
       for (Slot slot : slots(columnFamily).all()) {
         if (slot.written && !slot.isNoOp()) {
           Bytes value = slot.value;
@@ -611,6 +615,33 @@ public final class Batch implements StateReader {
       buffer.append(record.columnFamily, record.key, record.value);
     }
     return buffer.bytes() - before + stagedBytes;
+  }
+
+  /** Returns whether the write buffer, which copies a batch twice on the heap, must be bypassed. */
+  boolean bypassesBuffer() {
+    return hasDeletedRanges() || retainedBytes > MAX_BUFFERED_BYTES;
+  }
+
+  /** Like {@link #moveTo(WriteBuffer)}, for a batch in native memory. */
+  long moveTo(WriteBatch writes) throws RocksDBException {
+    for (Range<Bytes> range : deletedKeys.asRanges()) {
+      writes.deleteRange(
+          store.family(ColumnFamily.KV), range.lowerEndpoint().array(), range.upperEndpoint().array());
+    }
+    for (Appended record : appended) {
+      writes.put(store.family(record.columnFamily), record.key.array(), record.value.array());
+    }
+    for (ColumnFamily columnFamily : COLUMN_FAMILIES) {
+      for (Slot slot : slots(columnFamily).all()) {
+        Bytes value = slot.value;
+        if (value != null) {
+          writes.put(store.family(columnFamily), slot.key.array(), value.array());
+        } else if (slot.written && !slot.isNoOp()) {
+          writes.delete(store.family(columnFamily), slot.key.array());
+        }
+      }
+    }
+    return writes.getDataSize() + stagedBytes;
   }
 
   private BatchIndex slots(ColumnFamily columnFamily) {

@@ -613,6 +613,14 @@ public final class RocksStore implements StateReader, AutoCloseable {
         database -> {
           synchronized (writeBuffer) {
             checkNoPartialEntry();
+            if (batch.bypassesBuffer()) {
+              drainWriteBuffer(database);
+              try (var writes = new WriteBatch()) {
+                long bytes = batch.moveTo(writes);
+                database.write(withoutWal, writes);
+                return bytes;
+              }
+            }
             boolean writeImmediately = writeThrough || batch.isLarge();
             if (writeImmediately || writeBuffer.isFull()) {
               drainWriteBuffer(database);

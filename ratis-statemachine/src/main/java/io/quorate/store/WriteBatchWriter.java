@@ -20,11 +20,10 @@ import org.jspecify.annotations.Nullable;
  * valid until {@link #clear}. An instance is reused for successive batches. Not thread-safe.
  */
 final class WriteBatchWriter {
-  // These record type tags come from RocksDB's db/dbformat.h. They are part of the format of its
-  // write-ahead log, and so do not change.
+  // These record type tags come from RocksDB's db/dbformat.h. They have not changed since RocksDB
+  // introduced column families.
   private static final byte DELETE = 0x4;
   private static final byte PUT = 0x5;
-  private static final byte DELETE_RANGE = 0xE;
 
   private static final int COUNT_OFFSET = 8;
   private static final int HEADER_BYTES = 12;
@@ -70,12 +69,6 @@ final class WriteBatchWriter {
    */
   long delete(ColumnFamily columnFamily, Bytes key) {
     return handle(begin(DELETE, columnFamily, key, 0));
-  }
-
-  long deleteRange(ColumnFamily columnFamily, Bytes start, Bytes end) {
-    int begin = begin(DELETE_RANGE, columnFamily, start, end.size());
-    writeString(end);
-    return handle(begin);
   }
 
   private long handle(int begin) {

@@ -82,23 +82,10 @@ final class WriteBuffer {
    */
   void append(ColumnFamily columnFamily, Bytes key, Bytes value) {
     count(key.size() + value.size());
-    append(operations.put(columnFamily, key, value));
-  }
-
-  /**
-   * Adds a range tombstone, which takes effect before all puts. Lookups ignore it, so the buffer
-   * must hold a single entry and be written at once.
-   */
-  void deleteRange(ColumnFamily columnFamily, Bytes start, Bytes end) {
-    count(start.size() + end.size());
-    append(operations.deleteRange(columnFamily, start, end));
-  }
-
-  private void append(long handle) {
     if (appendCount == appended.length) {
       appended = Arrays.copyOf(appended, 2 * appendCount);
     }
-    appended[appendCount++] = handle;
+    appended[appendCount++] = operations.put(columnFamily, key, value);
   }
 
   private void count(int addedBytes) {

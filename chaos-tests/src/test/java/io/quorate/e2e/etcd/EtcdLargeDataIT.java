@@ -1,5 +1,6 @@
 package io.quorate.e2e.etcd;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -164,6 +165,24 @@ class EtcdLargeDataIT {
     }
     cluster.start(killed.name());
     assertEquals(1, EtcdStubs.connect(cluster, killed).list("small/").size());
+  }
+
+  @Test
+  void aSmallTransactionCannotExhaustTheHeapByRewritingLargeValues() {
+    fill("kept/", 32, 1_000_000);
+    var txn = TxnRequest.newBuilder();
+    for (int i = 0; i < 32; i++) {
+      txn.addSuccessBuilder()
+          .getRequestPutBuilder()
+          .setKey(copyFromUtf8("kept/" + (100_000 + i)))
+          .setIgnoreValue(true);
+      if (i == 15) {
+        assertTrue(etcd.kv().txn(txn.build()).getSucceeded());
+      }
+    }
+    EtcdCluster.assertFails(
+        Status.Code.INVALID_ARGUMENT, "32 MiB of memory", () -> etcd.kv().txn(txn.build()));
+    assertEquals(32, delete("kept/").getDeleted());
   }
 
   @Test
