@@ -84,6 +84,17 @@ class EtcdTransportIT {
     return response.body();
   }
 
+  @Test
+  void bothHttpServersLimitTheNumberOfHeaderFields() throws Exception {
+    for (var request :
+        List.of(post("/v3/kv/range", "{}"), HttpRequest.newBuilder(cluster.security().uri(node, "/livez")))) {
+      for (int i = 0; i <= 100; i++) {
+        request.header("X-" + i, "a");
+      }
+      assertReply(431, "100 header fields", request);
+    }
+  }
+
   private String createUser(String name) {
     var auth = cluster.client().admin().auth();
     auth.createRole(

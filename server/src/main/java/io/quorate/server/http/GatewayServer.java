@@ -57,7 +57,7 @@ public final class GatewayServer implements AutoCloseable {
 
   private final class Connector extends AbstractConnector {
     Connector(HttpConfiguration http) {
-      super(server, null, null, null, 0, new HttpConnectionFactory(http));
+      super(server, null, null, null, 0, new LimitedConnectionFactory(http));
     }
 
     void open(HttpSocket socket) {

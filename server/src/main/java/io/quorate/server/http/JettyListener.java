@@ -75,7 +75,7 @@ final class JettyListener implements AutoCloseable {
             ACCEPTORS,
             SELECTORS,
             detector,
-            new HttpConnectionFactory(http));
+            new LimitedConnectionFactory(http));
     connector.setHost(config.host());
     connector.setPort(config.port());
     // With the default of 50, the kernel drops a probe's connection during a burst of others.
