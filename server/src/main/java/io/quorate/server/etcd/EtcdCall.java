@@ -1,5 +1,6 @@
 package io.quorate.server.etcd;
 
+import io.quorate.proto.OperationInfo;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.quorate.etcd.proto.ResponseHeader;
 import io.quorate.proto.v1.Operation;
@@ -39,6 +40,8 @@ final class EtcdCall {
   /** Limits how long a range keeps its snapshot, including the wait for its turn. */
   private static final Duration LARGE_READ_TIMEOUT = Duration.ofMinutes(1);
 
+  private static final Duration LARGE_DELETE_TIMEOUT = Duration.ofSeconds(15);
+
   private final RpcCall transport;
   private final KvApi api;
   private final EtcdMember member;
@@ -57,22 +60,16 @@ final class EtcdCall {
   }
 
   CompletableFuture<ReadReply> read(ReadRequest request) {
-    return read(request, UnaryOperator.identity());
+    return withContext(context -> read(request, context));
   }
 
-  private CompletableFuture<ReadReply> read(
-      ReadRequest request, UnaryOperator<RequestContext> adjust) {
-    return withContext(
-        context -> api.reads().read(request, adjust.apply(context)).thenApply(transport::retain));
+  private CompletableFuture<ReadReply> read(ReadRequest request, RequestContext context) {
+    return api.reads().read(request, context).thenApply(transport::retain);
   }
 
   /** Reads a range for a unary call, whose response gets the later records as its tail. */
   CompletableFuture<ReadReply> readLarge(ReadRequest request) {
-    Deadline longest = Deadline.after(LARGE_READ_TIMEOUT);
-    Deadline deadline =
-        longest.orEarlier(Objects.requireNonNullElse(transport.deadline(), longest));
-    var sink = new RangeTail(this);
-    return read(request, context -> context.withDeadline(deadline).withSink(sink));
+    return withContext(LARGE_READ_TIMEOUT, context -> read(request, context.withSink(new RangeTail(this))));
   }
 
   /** See {@link RpcCall#openTail}. */
@@ -94,7 +91,11 @@ final class EtcdCall {
    * the write, and fails if the state machine rejects the operation.
    */
   CompletableFuture<OperationResult> write(Operation operation) {
-    return withContext(context -> onceApplied(submit(operation, null, context), context));
+    boolean deletesRange =
+        OperationInfo.steps(operation).stream().anyMatch(Operation::hasDeleteRange);
+    return withContext(
+        deletesRange ? LARGE_DELETE_TIMEOUT : Deadline.DEFAULT,
+        context -> onceApplied(submit(operation, null, context), context));
   }
 
   /** Like {@link #write}, but also repeats the operation if a leader change hides its outcome. */
@@ -149,9 +150,14 @@ final class EtcdCall {
 
   private <T> CompletableFuture<T> withContext(
       Function<RequestContext, CompletableFuture<T>> operation) {
+    return withContext(Deadline.DEFAULT, operation);
+  }
+
+  private <T> CompletableFuture<T> withContext(
+      Duration timeout, Function<RequestContext, CompletableFuture<T>> operation) {
     Deadline client = detached ? null : transport.deadline();
     Deadline deadline =
-        client == null ? Deadline.after(Deadline.DEFAULT) : client.atMost(Deadline.DEFAULT);
+        client == null ? Deadline.after(timeout) : client.atMost(timeout);
     var memory = openMemory();
     var context = new RequestContext(deadline, caller(), memory).withCancellation(ended::isDone);
     return AsyncCalls.call(() -> operation.apply(context)).whenComplete((_, _) -> memory.close());
