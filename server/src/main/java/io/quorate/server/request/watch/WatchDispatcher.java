@@ -28,8 +28,19 @@ final class WatchDispatcher implements AutoCloseable {
   private static final Duration TICK = Duration.ofMillis(100);
   private static final Duration IDLE_WAIT = Duration.ofDays(1);
 
-  /** The position up to which the changes of one copy of the state have been dispatched. */
-  private record Position(long generation, WatchCursor cursor) {}
+  /**
+   * The position up to which the changes of one copy of the state have been dispatched. It is
+   * compared by identity, because new watchers can set the same one during a large operation.
+   */
+  private static final class Position {
+    final long generation;
+    final WatchCursor cursor;
+
+    Position(long generation, WatchCursor cursor) {
+      this.generation = generation;
+      this.cursor = cursor;
+    }
+  }
 
   private final WatchSource source;
   private final Consumer<List<Watcher>> onTick;
