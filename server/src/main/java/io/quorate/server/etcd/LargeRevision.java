@@ -1,5 +1,8 @@
 package io.quorate.server.etcd;
 
+import io.quorate.server.api.RequestException;
+import io.quorate.server.api.Deadline;
+import java.time.Duration;
 import io.quorate.etcd.proto.WatchResponse;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.concurrent.NodeThreads;
@@ -15,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * them. The stream sends nothing else meanwhile. Used only on the call's executor.
  */
 final class LargeRevision {
+  /** How long the pages may take, which wait behind the client's other watches. */
+  private static final Duration MAX_TURN = Duration.ofSeconds(30);
+
   final EtcdWatch watch;
   final long revision;
 
@@ -27,6 +33,7 @@ final class LargeRevision {
   private final Queue<WatchResponse> responses = new ArrayDeque<>();
   private final WatchResponse.Builder head = WatchResponse.newBuilder();
   private CompletableFuture<?> wakeUp = CompletableFuture.completedFuture(null);
+  private @Nullable Deadline turnEnd;
   private boolean hasLastPage;
   private boolean hasSentFragment;
 
@@ -77,6 +84,10 @@ final class LargeRevision {
     }
     CompletableFuture<?> ready = tail.ready();
     if (ready.isDone()) {
+      turnEnd = turnEnd == null ? Deadline.after(MAX_TURN) : turnEnd;
+      if (turnEnd.isPast()) {
+        throw RequestException.unavailable("reading a large revision took too long on this node");
+      }
       return true;
     }
     if (wakeUp.isDone()) {
