@@ -1,5 +1,7 @@
 package io.quorate.e2e.etcd;
 
+import com.google.common.net.HostAndPort;
+import java.nio.charset.StandardCharsets;
 import static io.quorate.e2e.etcd.EtcdCluster.assertFails;
 import static io.quorate.e2e.etcd.EtcdCluster.isOpen;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -60,9 +62,20 @@ class EtcdPortIT {
                 .nodes(3)
                 .beforeStart(created ->
                     created.nodes().forEach(node -> node.intercept(new SnapshotGate()))));
+    itAnswersAClientThatHasClosedItsSide(cluster.leader());
     itClosesForAFullSync(cluster, cluster.followers().getFirst());
     aStopCompletesTheCallsInFlight(cluster, cluster.followers().getFirst());
     itStaysOpenWithoutAQuorumButDoesNotOpenWithoutOne(cluster);
+  }
+
+  private static void itAnswersAClientThatHasClosedItsSide(ClusterNode node) throws Exception {
+    var address = HostAndPort.fromString(node.etcd());
+    try (var socket = new Socket(address.getHost(), address.getPort())) {
+      socket.getOutputStream().write("GET /version HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.UTF_8));
+      socket.shutdownOutput();
+      String response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      assertTrue(response.contains("etcdserver"), response);
+    }
   }
 
   private void itClosesForAFullSync(Cluster cluster, ClusterNode node) throws Exception {

@@ -108,6 +108,9 @@ public final class GatewayServer implements AutoCloseable {
       BufferUtil.flipToFlush(buffer, position);
       if (buffer.remaining() > before) {
         notIdle();
+      } else if (socket.isAtEnd()) {
+        shutdownInput();
+        return -1;
       }
       return isOpen() ? buffer.remaining() - before : -1;
     }

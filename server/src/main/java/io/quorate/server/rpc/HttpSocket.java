@@ -1,5 +1,6 @@
 package io.quorate.server.rpc;
 
+import io.grpc.netty.shaded.io.netty.channel.socket.ChannelInputShutdownEvent;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
@@ -41,6 +42,9 @@ public final class HttpSocket extends ChannelDuplexHandler {
   private final Queue<ByteBuf> input = new ArrayDeque<>();
 
   @GuardedBy("this")
+  private boolean inputEnded;
+
+  @GuardedBy("this")
   private CompletableFuture<?> readable = completedFuture(null);
 
   /** Creates the handler, which closes the slot together with the connection. */
@@ -56,6 +60,16 @@ public final class HttpSocket extends ChannelDuplexHandler {
   @Override
   public void handlerAdded(ChannelHandlerContext context) {
     output = context;
+    // Health checks such as `nc -N` close their side before they read the response.
+    channel.config().setAllowHalfClosure(true);
+  }
+
+  @Override
+  public synchronized void userEventTriggered(ChannelHandlerContext context, Object event) {
+    if (event instanceof ChannelInputShutdownEvent) {
+      inputEnded = true;
+      readable.complete(null);
+    }
   }
 
   @Override
@@ -99,9 +113,14 @@ public final class HttpSocket extends ChannelDuplexHandler {
     channel.config().setAutoRead(input.isEmpty());
   }
 
+  /** Returns whether the client has closed its side, and all of its input has been read. */
+  public synchronized boolean isAtEnd() {
+    return inputEnded && input.isEmpty();
+  }
+
   /** Returns a future that completes once there is input. Its dependents must be asynchronous. */
   public synchronized CompletableFuture<?> readable() {
-    readable = input.isEmpty() ? new CompletableFuture<>() : completedFuture(null);
+    readable = input.isEmpty() && !inputEnded ? new CompletableFuture<>() : completedFuture(null);
     return readable;
   }
 
