@@ -1,8 +1,5 @@
 package io.quorate.store;
 
-import org.rocksdb.RocksDBException;
-import org.rocksdb.WriteBatch;
-import java.util.LinkedHashMap;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
@@ -14,14 +11,16 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.WriteBatch;
 
 /**
  * Collects the writes of one log entry. Reads see the batch's own writes on top of the latest
@@ -468,7 +467,9 @@ public final class Batch implements StateReader {
     // The garbage collector can round a large array up to twice its size.
     long added =
         (slot.written ? 0L : WorkBudget.RECORD_HEAP_BYTES + slot.key.size())
-            + 2L * ((value == null ? 0 : value.size()) - (slot.value == null ? 0 : slot.value.size()));
+            + 2L
+                * ((value == null ? 0 : value.size())
+                    - (slot.value == null ? 0 : slot.value.size()));
     budget.retain(added);
     retainedBytes += added;
     if (undo != null && slot.savepoint != savepoints) {
@@ -588,7 +589,7 @@ public final class Batch implements StateReader {
     for (BatchIndex batchIndex : slots.values()) {
       records += batchIndex.all().size();
     }
-    return records > WriteBuffer.MAX_RECORDS ;
+    return records > WriteBuffer.MAX_RECORDS;
   }
 
   /**
@@ -599,7 +600,7 @@ public final class Batch implements StateReader {
   long moveTo(WriteBuffer buffer) {
     long before = buffer.bytes();
 
-  for (ColumnFamily columnFamily : COLUMN_FAMILIES) {
+    for (ColumnFamily columnFamily : COLUMN_FAMILIES) {
       for (Slot slot : slots(columnFamily).all()) {
         if (slot.written && !slot.isNoOp()) {
           Bytes value = slot.value;
@@ -626,7 +627,9 @@ public final class Batch implements StateReader {
   long moveTo(WriteBatch writes) throws RocksDBException {
     for (Range<Bytes> range : deletedKeys.asRanges()) {
       writes.deleteRange(
-          store.family(ColumnFamily.KV), range.lowerEndpoint().array(), range.upperEndpoint().array());
+          store.family(ColumnFamily.KV),
+          range.lowerEndpoint().array(),
+          range.upperEndpoint().array());
     }
     for (Appended record : appended) {
       writes.put(store.family(record.columnFamily), record.key.array(), record.value.array());

@@ -1,7 +1,5 @@
 package io.quorate.e2e.etcd;
 
-import com.google.common.net.HostAndPort;
-import java.nio.charset.StandardCharsets;
 import static io.quorate.e2e.etcd.EtcdCluster.assertFails;
 import static io.quorate.e2e.etcd.EtcdCluster.isOpen;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -11,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.net.HostAndPort;
 import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -36,6 +35,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -71,7 +71,9 @@ class EtcdPortIT {
   private static void itAnswersAClientThatHasClosedItsSide(ClusterNode node) throws Exception {
     var address = HostAndPort.fromString(node.etcd());
     try (var socket = new Socket(address.getHost(), address.getPort())) {
-      socket.getOutputStream().write("GET /version HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.UTF_8));
+      socket
+          .getOutputStream()
+          .write("GET /version HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.UTF_8));
       socket.shutdownOutput();
       String response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
       assertTrue(response.contains("etcdserver"), response);

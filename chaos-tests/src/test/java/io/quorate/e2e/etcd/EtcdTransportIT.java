@@ -87,7 +87,9 @@ class EtcdTransportIT {
   @Test
   void bothHttpServersLimitTheNumberOfHeaderFields() throws Exception {
     for (var request :
-        List.of(post("/v3/kv/range", "{}"), HttpRequest.newBuilder(cluster.security().uri(node, "/livez")))) {
+        List.of(
+            post("/v3/kv/range", "{}"),
+            HttpRequest.newBuilder(cluster.security().uri(node, "/livez")))) {
       for (int i = 0; i <= 100; i++) {
         request.header("X-" + i, "a");
       }

@@ -1,8 +1,8 @@
 package io.quorate.server.etcd;
 
-import io.quorate.proto.OperationInfo;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.quorate.etcd.proto.ResponseHeader;
+import io.quorate.proto.OperationInfo;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.Outcome;
@@ -21,14 +21,12 @@ import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.rpc.ReplyTail;
 import io.quorate.server.rpc.RpcCall;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,7 +67,8 @@ final class EtcdCall {
 
   /** Reads a range for a unary call, whose response gets the later records as its tail. */
   CompletableFuture<ReadReply> readLarge(ReadRequest request) {
-    return withContext(LARGE_READ_TIMEOUT, context -> read(request, context.withSink(new RangeTail(this))));
+    return withContext(
+        LARGE_READ_TIMEOUT, context -> read(request, context.withSink(new RangeTail(this))));
   }
 
   /** See {@link RpcCall#openTail}. */
@@ -156,8 +155,7 @@ final class EtcdCall {
   private <T> CompletableFuture<T> withContext(
       Duration timeout, Function<RequestContext, CompletableFuture<T>> operation) {
     Deadline client = detached ? null : transport.deadline();
-    Deadline deadline =
-        client == null ? Deadline.after(timeout) : client.atMost(timeout);
+    Deadline deadline = client == null ? Deadline.after(timeout) : client.atMost(timeout);
     var memory = openMemory();
     var context = new RequestContext(deadline, caller(), memory).withCancellation(ended::isDone);
     return AsyncCalls.call(() -> operation.apply(context)).whenComplete((_, _) -> memory.close());

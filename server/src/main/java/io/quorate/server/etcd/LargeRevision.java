@@ -1,12 +1,12 @@
 package io.quorate.server.etcd;
 
-import io.quorate.server.api.RequestException;
-import io.quorate.server.api.Deadline;
-import java.time.Duration;
 import io.quorate.etcd.proto.WatchResponse;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.rpc.ReplyTail;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;

@@ -45,8 +45,6 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
   private static final int MAX_START_ATTEMPTS = 3;
   private static final int LINEARIZABLE_STARTS_PER_SECOND = 10;
 
-  
-
   /** A connection may exceed its send budget by one response, so a larger one reserves memory. */
   private static final int UNRESERVED_BYTES = 4 << 20;
 
@@ -386,7 +384,11 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
         throw resumable(e);
       } else if (EtcdError.hasCode(e, ErrorCode.RESULT_TOO_LARGE)) {
         remove(watch.id);
-        compacted(watch.id, current.revision + 1, "quorate: the events of revision %d do not fit in this node's memory; watch with fragments, or raise memory.budget".formatted(current.revision));
+        compacted(
+            watch.id,
+            current.revision + 1,
+            "quorate: the events of revision %d do not fit in this node's memory; watch with fragments, or raise memory.budget"
+                .formatted(current.revision));
       } else {
         failed(watch, e);
       }

@@ -1,6 +1,5 @@
 package io.quorate.server.http;
 
-import org.jspecify.annotations.Nullable;
 import java.util.concurrent.Semaphore;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpField;
@@ -12,6 +11,7 @@ import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.internal.HttpConnection;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the heap for request headers. Jetty limits only their size in each request, which is more
@@ -23,7 +23,8 @@ final class LimitedConnectionFactory extends HttpConnectionFactory {
   private static final int SMALL_HEADER_BYTES = 2 << 10;
 
   /** Counts the connections that have received larger headers. Each needs up to 128 KiB. */
-  private final Semaphore largeHeaders = new Semaphore((int) (Runtime.getRuntime().maxMemory() >> 20));
+  private final Semaphore largeHeaders =
+      new Semaphore((int) (Runtime.getRuntime().maxMemory() >> 20));
 
   LimitedConnectionFactory(HttpConfiguration configuration) {
     super(configuration);
@@ -39,6 +40,7 @@ final class LimitedConnectionFactory extends HttpConnectionFactory {
   private final class LimitedConnection extends HttpConnection {
     private boolean counted;
     private boolean closed;
+
     LimitedConnection(HttpConfiguration configuration, Connector connector, EndPoint client) {
       super(configuration, connector, client);
     }

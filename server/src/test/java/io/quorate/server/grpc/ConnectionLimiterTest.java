@@ -183,6 +183,7 @@ class ConnectionLimiterTest {
             usual.heapBytes(),
             usual.monitor(),
             usual.requests(),
+            usual.largeReplies(),
             usual.grpcBuffers(),
             usual.httpBuffers(),
             usual.unsentEvents(),
