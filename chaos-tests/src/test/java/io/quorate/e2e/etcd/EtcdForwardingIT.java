@@ -147,7 +147,7 @@ class EtcdForwardingIT {
     var keepAlives = etcd.keepAlives();
     loseNextReply.set(true);
     keepAlives.write(renewal);
-    assertEquals(600, keepAlives.read().getTTL(), EtcdStubs.SLOW_COMMIT_SECONDS);
+    assertEquals(600, (double) keepAlives.read().getTTL(), EtcdStubs.SLOW_COMMIT_SECONDS);
     loseNextReply.set(true);
     ByteString held = etcd.lock("lock", lease).get().getKey();
     loseNextReply.set(false);
@@ -171,7 +171,7 @@ class EtcdForwardingIT {
     cluster.network().heal();
 
     waiting.get();
-    assertEquals(600, keepAlives.read().getTTL(), EtcdStubs.SLOW_COMMIT_SECONDS);
+    assertEquals(600, (double) keepAlives.read().getTTL(), EtcdStubs.SLOW_COMMIT_SECONDS);
     assertFalse(waiter.isDone());
     retry(() -> etcd.unlock(held).get());
     waiter.get();

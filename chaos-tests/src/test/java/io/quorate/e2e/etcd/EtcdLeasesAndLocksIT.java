@@ -128,7 +128,7 @@ class EtcdLeasesAndLocksIT {
     for (long id = -1; id < 300; id++) {
       var response = stream.read();
       assertEquals(id, response.getID());
-      assertEquals(id > 0 ? 600 + id : 0, response.getTTL(), id > 0 ? SLOW_COMMIT_SECONDS : 0);
+      assertEquals(id > 0 ? 600 + (double) id : 0, (double) response.getTTL(), id > 0 ? SLOW_COMMIT_SECONDS : 0);
       assertTrue(response.getHeader().getRevision() > 0);
     }
     assertNull(stream.read());
@@ -279,7 +279,7 @@ class EtcdLeasesAndLocksIT {
       assertEquals("etcdserver: too many requests", failure(etcd.put("share", 0)::get));
       var stream = etcd.keepAlives();
       stream.write(LeaseKeepAliveRequest.newBuilder().setID(etcd.grant()).build());
-      assertEquals(600, stream.read().getTTL(), SLOW_COMMIT_SECONDS);
+      assertEquals(600, (double) stream.read().getTTL(), SLOW_COMMIT_SECONDS);
     } finally {
       load.forEach(RequestMemoryLimiter.Reservation::close);
     }
