@@ -105,14 +105,14 @@ class EmbeddedNodeIT {
    */
   @Test
   void rejectsAnOversizedTransactionBeforeLoggingIt() {
-    var half = new byte[1 << 20];
+    var quarter = new byte[896 << 10];
     // Use random bytes, so that compression cannot make the log entry smaller.
-    new Random(1).nextBytes(half);
-    var largest =
-        Transaction.when()
-            .then(
-                Op.put(Bytes.utf8("a"), Bytes.of(Arrays.copyOf(half, half.length - 1))),
-                Op.put(Bytes.utf8("b"), Bytes.of(Arrays.copyOf(half, half.length - 1))));
+    new Random(1).nextBytes(quarter);
+    var value = Bytes.of(Arrays.copyOf(quarter, quarter.length - 1));
+    var largest = Transaction.when();
+    for (String key : List.of("a", "b", "d", "e")) {
+      largest = largest.then(Op.put(Bytes.utf8(key), value));
+    }
     var tooLarge = largest.then(Op.put("c", "more"));
     var cluster = clusters.start(nodes(1));
     var node = cluster.node("n1");
@@ -124,7 +124,7 @@ class EmbeddedNodeIT {
     assertEquals(term, node.status().raft().term());
     cluster.stop("n1");
     cluster.start("n1");
-    assertEquals(half.length - 1, node.client().kv().get("b").value().orElseThrow().size());
+    assertEquals(quarter.length - 1, node.client().kv().get("b").value().orElseThrow().size());
     assertFalse(node.client().kv().get("c").found());
   }
 

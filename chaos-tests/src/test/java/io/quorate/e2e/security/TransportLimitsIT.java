@@ -155,10 +155,9 @@ class TransportLimitsIT {
 
   static Stream<Arguments> sizes() {
     return Stream.of(
-        limit("key", 4096, write("put { key: '<k>' }", "PUT /v1/keys/<k> {'value':''}")),
+        limit("key", 16_384, write("put { key: '<k>' }", "PUT /v1/keys/<k> {'value':''}")),
         limit(
-            "key of a read",
-            4096,
+            "key of a read", 16_384,
             read("multi_get { keys: '<k>' }", "POST /v1/batch-get {'keys':['<k>']}")),
         limit(
             "value",
@@ -180,10 +179,10 @@ class TransportLimitsIT {
                 "DELETE /v1/keys?prefix=x&limit=#")),
         limit(
             "transaction",
-            512,
+            16_384,
             write(
-                "transaction { <then { get { key: 'k' } } > }",
-                "POST /v1/transactions {'then':[<{'get':{'key':'k'}},>]}")),
+                "transaction { <otherwise { get { key: 'k' } } > }",
+                "POST /v1/transactions {'otherwise':[<{'get':{'key':'k'}},>]}")),
         limit(
             "document ID",
             512,
