@@ -128,7 +128,10 @@ class EtcdLeasesAndLocksIT {
     for (long id = -1; id < 300; id++) {
       var response = stream.read();
       assertEquals(id, response.getID());
-      assertEquals(id > 0 ? 600 + (double) id : 0, (double) response.getTTL(), id > 0 ? SLOW_COMMIT_SECONDS : 0);
+      assertEquals(
+          id > 0 ? 600 + (double) id : 0,
+          (double) response.getTTL(),
+          id > 0 ? SLOW_COMMIT_SECONDS : 0);
       assertTrue(response.getHeader().getRevision() > 0);
     }
     assertNull(stream.read());

@@ -157,7 +157,8 @@ class TransportLimitsIT {
     return Stream.of(
         limit("key", 16_384, write("put { key: '<k>' }", "PUT /v1/keys/<k> {'value':''}")),
         limit(
-            "key of a read", 16_384,
+            "key of a read",
+            16_384,
             read("multi_get { keys: '<k>' }", "POST /v1/batch-get {'keys':['<k>']}")),
         limit(
             "value",
