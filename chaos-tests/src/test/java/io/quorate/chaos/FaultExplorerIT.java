@@ -44,6 +44,11 @@ class FaultExplorerIT {
     assertTrue(explorer.rareStates().containsKey(RareState.INTERRUPTED_REMOVAL));
   }
 
+  @Test
+  void replacesALeaderThatCannotSendItsSnapshot() {
+    survives("consensus kill:follower purge drop-large:leader restart check");
+  }
+
   /** Detects the bug in lab/planted/explorer. */
   @Test
   void servesNoStaleReadOnADelayedFollower() {

@@ -67,6 +67,11 @@ final class MemberFullSync implements ServerInterceptor {
     return running().isPresent();
   }
 
+  /** Returns whether the current download has had a failed attempt. */
+  boolean isRetrying() {
+    return isRunning() && snapshots.isRetrying();
+  }
+
   boolean isDownloaded() {
     Download current = download;
     return current != null && current.result.state() == Future.State.SUCCESS;

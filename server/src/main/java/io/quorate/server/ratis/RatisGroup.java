@@ -56,6 +56,9 @@ import org.slf4j.LoggerFactory;
  * this node's steps in a promotion. Thread-safe.
  */
 public final class RatisGroup implements Replicator, AutoCloseable {
+  private static final String IN_FULL_SYNC =
+      "this node accepts no entries until its full sync has finished";
+
   /**
    * The time between two polls on a leader, unless the heartbeat interval is shorter. A follower
    * has no quorum to check, and polls half as often.
@@ -441,9 +444,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
     if (now.isLeader() || now.leader().isEmpty()) {
       return Optional.empty();
     }
-    return fullSync.isRunning()
-        ? Optional.of("this node accepts no entries until its full sync has finished")
-        : appendMonitor.blockedReason();
+    return fullSync.isRunning() ? Optional.of(IN_FULL_SYNC) : appendMonitor.blockedReason();
   }
 
   /** Returns why this node must not count as a healthy member, or empty if Raft gives no reason. */
@@ -461,7 +462,10 @@ public final class RatisGroup implements Replicator, AutoCloseable {
 
   /** Returns whether this node is recovering for a reason that cannot be the leader's fault. */
   public boolean hasLocalRecoveryReason() {
-    return unreadableReason().filter(it -> !it.equals(FollowerAppendMonitor.MISMATCH)).isPresent();
+    return unreadableReason()
+        .filter(it -> !it.equals(FollowerAppendMonitor.MISMATCH))
+        .filter(it -> !(it.equals(IN_FULL_SYNC) && fullSync.isRetrying()))
+        .isPresent();
   }
 
   /**

@@ -85,6 +85,11 @@ class PendingSnapshotTest implements SnapshotTransfer {
   }
 
   @Override
+  public boolean isRetrying() {
+    return false;
+  }
+
+  @Override
   public void installStaged() {
     staged.ifPresent(position -> {
       try (Engine engine = host.openState()) {

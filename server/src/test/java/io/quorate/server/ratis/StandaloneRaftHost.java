@@ -115,6 +115,11 @@ final class StandaloneRaftHost implements AutoCloseable {
     }
 
     @Override
+    public boolean isRetrying() {
+      return false;
+    }
+
+    @Override
     public void installStaged() {}
   }
 }

@@ -312,6 +312,11 @@ public final class StateMachineRecovery implements SnapshotTransfer, AutoCloseab
   }
 
   @Override
+  public boolean isRetrying() {
+    return fetcher.stats().lastError().isPresent();
+  }
+
+  @Override
   public synchronized void installStaged() throws IOException {
     SnapshotFetcher.discard(groupDirectory.root(), this::isRolledBack);
     Optional<StagedSnapshot> staged = fetcher.staged();

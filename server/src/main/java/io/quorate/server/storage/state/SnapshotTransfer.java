@@ -17,6 +17,9 @@ public interface SnapshotTransfer {
    */
   CompletableFuture<TermIndex> fetch(Supplier<PeerAddress> leader, long minimumIndex);
 
+  /** Returns whether an attempt to download has failed, and none has completed since. */
+  boolean isRetrying();
+
   /**
    * Replaces the node's data with the completely downloaded snapshot, if there is one. The storage
    * engine must be closed. This method is idempotent.
