@@ -110,7 +110,16 @@ public final class HttpSocket extends ChannelDuplexHandler {
         input.remove().release();
       }
     }
-    channel.config().setAutoRead(input.isEmpty());
+    if (input.isEmpty() && !channel.config().isAutoRead()) {
+      channel.eventLoop().execute(this::resumeReading);
+    }
+  }
+
+  /** Netty's epoll transport closes a channel that is told to read after its input has ended. */
+  private synchronized void resumeReading() {
+    if (input.isEmpty() && !inputEnded) {
+      channel.config().setAutoRead(true);
+    }
   }
 
   /** Returns whether the client has closed its side, and all of its input has been read. */
