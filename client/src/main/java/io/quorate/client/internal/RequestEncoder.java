@@ -17,7 +17,7 @@ final class RequestEncoder {
    * The maximum size of a request. It is below gRPC's 4 MiB message limit, because an oversized
    * message would make the server close the stream that all calls share.
    */
-  static final int MAX_REQUEST_BYTES = 3 << 20;
+  static final int MAX_REQUEST_BYTES = (4 << 20) - (64 << 10);
 
   private RequestEncoder() {}
 
