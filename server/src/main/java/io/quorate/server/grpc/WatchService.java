@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Implements the gRPC {@code Watch} service of watch.proto on Netty's event loops. */
 public record WatchService(WatchApi watches, GrpcErrorMapper errors) implements NonBlockingService {
-  /** A limit that leaves room for the longest key and cursor. An open watch keeps its request. */
+  /** The limit on a watch's keys and cursor together, because an open watch keeps its request. */
   private static final int MAX_REQUEST_BYTES = 16 << 10;
 
   private static final long ENCODED_CACHE_BYTES = HeapShare.WATCH_RESPONSES.bytes();
