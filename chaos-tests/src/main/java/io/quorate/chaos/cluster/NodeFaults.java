@@ -12,6 +12,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
 import org.apache.ratis.server.RaftServer;
@@ -67,6 +68,12 @@ public final class NodeFaults {
               .ifPresent(it -> before(RatisGroups.proposerOf(it), "listener", "submitted", block));
       case RAFT_MONITOR -> division().ifPresent(division -> withMonitor(division, block));
     }
+  }
+
+  /** Blocks the apply thread until the future completes, even if the node is stopping. */
+  public void blockApplyUntil(CompletableFuture<?> release) {
+    var _ = markBlocked(ended);
+    group().ifPresent(group -> onApply(group, release::join));
   }
 
   private synchronized boolean markBlocked(CountDownLatch release) {

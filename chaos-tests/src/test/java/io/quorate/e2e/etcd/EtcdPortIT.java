@@ -21,7 +21,6 @@ import io.quorate.chaos.Clusters;
 import io.quorate.chaos.InProcessCli;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.cluster.NodeFaults;
 import io.quorate.etcd.proto.ClusterGrpc;
 import io.quorate.etcd.proto.KVGrpc;
 import io.quorate.etcd.proto.MemberListRequest;
@@ -106,11 +105,12 @@ class EtcdPortIT {
       throws Exception {
     var kv = KVGrpc.newFutureStub(EtcdCluster.channel(cluster, node));
     kv.range(LOCAL_GET).get();
-    NodeFaults faults = node.faults();
+    var applying = new CompletableFuture<Void>();
     try (var threads = Executors.newCachedThreadPool();
+        AutoCloseable _ = () -> applying.complete(null);
         var gateway = new RawHttp(node)) {
       assertTrue(gateway.send("/v3/kv/range", "{'key':'aw=='}").contains(" 200 "));
-      faults.block(NodeFaults.NodeThread.APPLY);
+      node.faults().blockApplyUntil(applying);
       cluster.client().kv().put("k", "v");
       var read = kv.range(LOCAL_GET.toBuilder().setSerializable(false).build());
       gateway.write("/v3/kv/range", "{'key':'aw=='}");
@@ -118,7 +118,7 @@ class EtcdPortIT {
       var stopped = threads.submit(node::terminate);
       await().until(() -> !isOpen(node));
       assertFalse(read.isDone());
-      faults.end();
+      applying.complete(null);
 
       assertEquals(1, read.get().getKvsCount());
       String response = gateway.read();
