@@ -28,6 +28,7 @@ import io.quorate.etcd.proto.RangeRequest;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.ReadRequest;
 import java.io.BufferedReader;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.InetAddress;
@@ -107,7 +108,7 @@ class EtcdPortIT {
     kv.range(LOCAL_GET).get();
     var applying = new CompletableFuture<Void>();
     try (var threads = Executors.newCachedThreadPool();
-        AutoCloseable _ = () -> applying.complete(null);
+        Closeable _ = () -> applying.complete(null);
         var gateway = new RawHttp(node)) {
       assertTrue(gateway.send("/v3/kv/range", "{'key':'aw=='}").contains(" 200 "));
       node.faults().blockApplyUntil(applying);
