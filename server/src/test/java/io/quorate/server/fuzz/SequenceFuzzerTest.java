@@ -142,7 +142,7 @@ class SequenceFuzzerTest {
 
     /** Checks that nothing that is recorded for retries outlives its expiry. */
     private void expireEverything() throws IOException {
-      timeMs += 2 * Limits.LEASE_TTL_MAX_MS;
+      timeMs += 2 * Limits.LOGGED_LEASE_TTL_MAX_MS;
       for (int round = 0; round < 1000 && nextExpiryMs() != Long.MAX_VALUE; round++) {
         queue(ProposedCommand.of(new Command.ExpireLeases(Limits.KEYS_PER_CHUNK)), 64);
         queue(ProposedCommand.of(new Command.ExpireSessions(Limits.KEYS_PER_CHUNK)), 64);
