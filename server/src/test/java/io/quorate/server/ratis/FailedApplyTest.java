@@ -85,6 +85,8 @@ class FailedApplyTest {
   @Test
   void rejectsProposalsUntilTheDivisionRestarts() throws Exception {
     RaftMemberLifecycle division = replicator.division();
+    // The first entry reads the store, to look for the parts of an interrupted large operation.
+    store(ProposedCommand.of(new Command.Noop()));
     opened.getLast().close();
     // The proposal succeeds even though the store is closed, because it completes before its result
     // is written to the store.
