@@ -23,6 +23,7 @@ import io.quorate.client.Watch;
 import io.quorate.client.WatchEvent;
 import io.quorate.client.WriteConcern;
 import io.quorate.client.WrongClusterException;
+import io.quorate.command.Limits;
 import io.quorate.e2e.TestBackups;
 import io.quorate.proto.v1.AcquireLockReply;
 import io.quorate.proto.v1.AcquireLockRequest;
@@ -86,6 +87,18 @@ class WatchesAndLocksIT {
     }
     assertEquals(released.leaseId(), after.locks().holder("released").orElseThrow().leaseId());
     assertTrue(acquire(after, "discarded").fencingToken() > discarded.fencingToken());
+  }
+
+  @Test
+  void aSnapshotOfTheLongestKeysCanBeResumed() {
+    var kv = clusters.start(Cluster.named("long-keys").inProcess().nodes(1)).client().kv();
+    String prefix = "k".repeat(Limits.KEY_BYTES - 1);
+    kv.put(prefix + "1", "v");
+    kv.put(prefix + "2", "v");
+    try (var first = kv.watchPrefix(prefix).withSnapshot().open();
+        var rest = kv.watchPrefix(prefix).resumeAfter(next(first).cursor()).open()) {
+      assertEquals(prefix + "2", key(next(rest)));
+    }
   }
 
   @Test

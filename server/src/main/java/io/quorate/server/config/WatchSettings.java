@@ -30,7 +30,8 @@ public final class WatchSettings {
           integer(1, 1_000_000),
           limit(5_000, 500_000),
           "The maximum number of open watches that this node allows each user or, without"
-              + " authentication, each IP address.");
+              + " authentication, each IP address. A watch counts once more for every 4 KiB of its"
+              + " keys.");
 
   public static final Setting<Integer> MAX_PER_NODE =
       GROUP.declare(

@@ -6,6 +6,7 @@ import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
+import io.quorate.command.Limits;
 import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.proto.v1.WatchRequest;
 import io.quorate.proto.v1.WatchResponse;
@@ -24,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Implements the gRPC {@code Watch} service of watch.proto on Netty's event loops. */
 public record WatchService(WatchApi watches, GrpcErrorMapper errors) implements NonBlockingService {
-  /** The limit on a watch's keys and cursor together, because an open watch keeps its request. */
-  private static final int MAX_REQUEST_BYTES = 16 << 10;
+  /** Leaves room for the two bounds of a range, and for the key in a snapshot's cursor. */
+  private static final int MAX_REQUEST_BYTES = 4 * Limits.KEY_BYTES;
 
   private static final long ENCODED_CACHE_BYTES = HeapShare.WATCH_RESPONSES.bytes();
 

@@ -132,7 +132,10 @@ public final class WatchManager implements WatchApi, AutoCloseable {
     // The node's own watches follow lock queues, where a delay would slow down every handover.
     boolean urgent = context.caller().origin() == Caller.Origin.SELF;
     long generation = source.state().generation();
-    Runnable release = count(context.caller(), target);
+    Runnable release =
+        count(
+            context.caller(),
+            Math.max(request.getSerializedSize(), target.name().size() + target.end().size()));
     return AsyncCalls.call(() -> resolve(start, WatchCursor.groupOf(groupId), request, context))
         .<WatchStream>thenApply(resolved -> {
           if (source.state().generation() != generation) {
@@ -161,7 +164,7 @@ public final class WatchManager implements WatchApi, AutoCloseable {
   }
 
   /** Counts a watch toward the limits until the result is run, which may happen more than once. */
-  private Runnable count(Caller caller, WatchTarget target) {
+  private Runnable count(Caller caller, int keptBytes) {
     // The node's own watches serve the waiters of locks, which have their own limits.
     if (caller.origin() == Caller.Origin.SELF) {
       return () -> {};
@@ -169,10 +172,8 @@ public final class WatchManager implements WatchApi, AutoCloseable {
     var held = new ArrayList<Registration>();
     Runnable release = () -> held.forEach(Registration::close);
     try {
-      // A watch keeps its keys, so long ones make it count as several.
-      for (int bytes = target.name().size() + target.end().size();
-          bytes >= 0;
-          bytes -= WATCH_BYTES) {
+      // A watch keeps its request and its keys, so long ones make it count as several.
+      for (int bytes = keptBytes; bytes >= 0; bytes -= WATCH_BYTES) {
         held.add(perClient.acquire(caller.userOrHost()));
       }
       held.add(perConnection.acquire(new ClientKey(ClientKey.Kind.CONNECTION, caller.name())));
