@@ -169,6 +169,7 @@ class EtcdAvailabilityIT {
         .run(full -> {
           ClusterNode node = full.node(1);
           full.client().kv().put("key", "value");
+          EtcdStubs.connect(full, node).fill("many/", 20_000, 16);
           full.checkSafetyOnly();
           full.stop("n1");
           node.start("disk.min_free_bytes=1024TiB");
@@ -193,6 +194,7 @@ class EtcdAvailabilityIT {
           assertEquals(1, etcd.list("key").size());
           var delete = DeleteRangeRequest.newBuilder().setKey(KEY).build();
           assertEquals(1, etcd.kv().deleteRange(delete).getDeleted());
+          assertEquals(20_000, etcd.delete("many/").getDeleted());
         });
   }
 

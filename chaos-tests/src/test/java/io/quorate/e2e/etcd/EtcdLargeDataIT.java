@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
@@ -14,8 +13,6 @@ import io.grpc.Status;
 import io.quorate.chaos.SharedCluster;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.etcd.proto.DeleteRangeRequest;
-import io.quorate.etcd.proto.DeleteRangeResponse;
 import io.quorate.etcd.proto.Event;
 import io.quorate.etcd.proto.KVGrpc;
 import io.quorate.etcd.proto.RangeRequest;
@@ -54,36 +51,11 @@ class EtcdLargeDataIT {
     cluster.awaitEqualDigests();
   }
 
-  /** Writes keys from {@code prefix + 100000} on. */
-  private void fill(String prefix, int keys, int valueBytes) {
-    ByteString value = ByteString.copyFrom(new byte[valueBytes]);
-    int perTransaction = Math.min(125, 1_000_000 / valueBytes);
-    for (int first = 0; first < keys; first += perTransaction) {
-      var txn = TxnRequest.newBuilder();
-      for (int i = first; i < first + perTransaction; i++) {
-        txn.addSuccessBuilder()
-            .getRequestPutBuilder()
-            .setKey(copyFromUtf8(prefix + (100_000 + i)))
-            .setValue(value);
-      }
-      var _ = etcd.kv().txn(txn.build());
-    }
-  }
-
   private static RangeRequest range(String start, String end) {
     return RangeRequest.newBuilder()
         .setKey(copyFromUtf8(start))
         .setRangeEnd(copyFromUtf8(end))
         .build();
-  }
-
-  private DeleteRangeResponse delete(String prefix) {
-    return etcd.kv()
-        .deleteRange(
-            DeleteRangeRequest.newBuilder()
-                .setKey(copyFromUtf8(prefix))
-                .setRangeEnd(copyFromUtf8(prefix + "~"))
-                .build());
   }
 
   private WatchClient watch(String fields) {
@@ -102,7 +74,7 @@ class EtcdLargeDataIT {
 
   @Test
   void listsAndDeletesAHundredMegabytes() throws Exception {
-    fill("large/", 200, 500_000);
+    etcd.fill("large/", 200, 500_000);
     RangeRequest twentyMegabytes = range("large/", "large/100040");
     List<? extends Future<RangeResponse>> ranges =
         IntStream.range(0, 10)
@@ -121,7 +93,7 @@ class EtcdLargeDataIT {
     try (var keys = watch(all);
         var fragments = watch(all + "prev_kv: true fragment: true");
         var tooLarge = watch(all + "prev_kv: true")) {
-      long revision = delete("large/").getHeader().getRevision();
+      long revision = etcd.delete("large/").getHeader().getRevision();
       assertDeletes("large/", 200, revision, keys.next().getEventsList());
       var events = new ArrayList<Event>();
       for (boolean more = true; more; ) {
@@ -139,7 +111,7 @@ class EtcdLargeDataIT {
 
   @Test
   void deletesAHundredThousandKeysWhileANodeIsKilled() throws Exception {
-    fill("small/", 100_000, 16);
+    etcd.fill("small/", 100_000, 16);
     ClusterNode killed = cluster.followers().getLast();
     cluster.awaitEqualDigests();
     String all = "key: 'small/' range_end: 'small0' ";
@@ -148,7 +120,7 @@ class EtcdLargeDataIT {
         var one = watch("key: 'small/150000'");
         var puts = watch(all + "filters: NODELETE")) {
       long index = leader.status().raft().commitIndex();
-      var delete = CompletableFuture.supplyAsync(() -> delete("small/"));
+      var delete = CompletableFuture.supplyAsync(() -> etcd.delete("small/"));
       await().until(() -> killed.status().raft().commitIndex() > index);
       killed.kill();
       assertEquals(100_000, delete.get().getDeleted());
@@ -169,7 +141,7 @@ class EtcdLargeDataIT {
 
   @Test
   void aSmallTransactionCannotExhaustTheHeapByRewritingLargeValues() {
-    fill("kept/", 32, 1_000_000);
+    etcd.fill("kept/", 32, 1_000_000);
     var txn = TxnRequest.newBuilder();
     for (int i = 0; i < 32; i++) {
       txn.addSuccessBuilder()
@@ -182,12 +154,12 @@ class EtcdLargeDataIT {
     }
     EtcdCluster.assertFails(
         Status.Code.INVALID_ARGUMENT, "32 MiB of memory", () -> etcd.kv().txn(txn.build()));
-    assertEquals(32, delete("kept/").getDeleted());
+    assertEquals(32, etcd.delete("kept/").getDeleted());
   }
 
   @Test
   void aClientThatDoesNotReadItsRangeIsDisconnectedWhenOthersNeedTheMemory() throws Exception {
-    fill("stalled/", 80, 500_000);
+    etcd.fill("stalled/", 80, 500_000);
     RangeRequest all = range("stalled/", "stalled0");
     var channel = EtcdCluster.channel(cluster, leader);
     var headers = new CompletableFuture<Metadata>();
@@ -206,9 +178,9 @@ class EtcdLargeDataIT {
     headers.get();
 
     var large = KVGrpc.newFutureStub(etcd.channel()).range(all);
-    fill("stalled/", 2, 500_000);
+    etcd.fill("stalled/", 2, 500_000);
     assertEquals(2, etcd.kv().range(range("stalled/", "stalled/100002")).getKvsCount());
     assertEquals(80, large.get().getKvsCount());
-    assertEquals(80, delete("stalled/").getDeleted());
+    assertEquals(80, etcd.delete("stalled/").getDeleted());
   }
 }

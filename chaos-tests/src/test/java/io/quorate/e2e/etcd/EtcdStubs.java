@@ -12,6 +12,8 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.etcd.proto.CampaignRequest;
 import io.quorate.etcd.proto.CampaignResponse;
+import io.quorate.etcd.proto.DeleteRangeRequest;
+import io.quorate.etcd.proto.DeleteRangeResponse;
 import io.quorate.etcd.proto.ElectionGrpc;
 import io.quorate.etcd.proto.KVGrpc;
 import io.quorate.etcd.proto.KeyValue;
@@ -23,6 +25,7 @@ import io.quorate.etcd.proto.LeaseRevokeRequest;
 import io.quorate.etcd.proto.PutRequest;
 import io.quorate.etcd.proto.PutResponse;
 import io.quorate.etcd.proto.RangeRequest;
+import io.quorate.etcd.proto.TxnRequest;
 import io.quorate.etcd.proto.lock.LockGrpc;
 import io.quorate.etcd.proto.lock.LockRequest;
 import io.quorate.etcd.proto.lock.LockResponse;
@@ -66,6 +69,31 @@ record EtcdStubs(ManagedChannel channel) {
                 .setRangeEnd(copyFromUtf8(prefix + "~"))
                 .build())
         .getKvsList();
+  }
+
+  /** Writes keys from {@code prefix + 100000} on. */
+  void fill(String prefix, int keys, int valueBytes) {
+    ByteString value = ByteString.copyFrom(new byte[valueBytes]);
+    int perTransaction = Math.min(125, 1_000_000 / valueBytes);
+    for (int first = 0; first < keys; first += perTransaction) {
+      var txn = TxnRequest.newBuilder();
+      for (int i = first; i < Math.min(keys, first + perTransaction); i++) {
+        txn.addSuccessBuilder()
+            .getRequestPutBuilder()
+            .setKey(copyFromUtf8(prefix + (100_000 + i)))
+            .setValue(value);
+      }
+      var _ = kv().txn(txn.build());
+    }
+  }
+
+  /** Deletes the keys that start with the prefix. */
+  DeleteRangeResponse delete(String prefix) {
+    return kv().deleteRange(
+            DeleteRangeRequest.newBuilder()
+                .setKey(copyFromUtf8(prefix))
+                .setRangeEnd(copyFromUtf8(prefix + "~"))
+                .build());
   }
 
   void awaitKeys(String prefix, int count) {

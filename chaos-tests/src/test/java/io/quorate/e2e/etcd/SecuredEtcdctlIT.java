@@ -11,7 +11,9 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.Auth;
 import io.quorate.client.Grant;
+import io.quorate.client.Op;
 import io.quorate.client.Permission;
+import io.quorate.client.Transaction;
 import io.quorate.harness.local.CertificateDirectory;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -22,6 +24,7 @@ import java.nio.file.Files;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -174,6 +177,17 @@ class SecuredEtcdctlIT extends EtcdctlCommands {
       assertFails(DENIED, user.start(command));
     }
     assertEquals("config/a\n1", user.run("get config/a"));
+  }
+
+  @Test
+  void aLargeDeleteNeedsOnlyThePermissionForItsRange() throws Exception {
+    for (int first = 0; first < 20_000; first += 2_000) {
+      var puts = IntStream.range(first, first + 2_000).mapToObj(i -> Op.put("app/many/" + i, "v"));
+      cluster.client().kv().transaction(Transaction.when().then(puts.toArray(Op[]::new)));
+    }
+
+    assertFails(DENIED, user.start("del app/many/ config0"));
+    assertEquals("20000", user.run("del app/many/ --prefix"));
   }
 
   @Test
