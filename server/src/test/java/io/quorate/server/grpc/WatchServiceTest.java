@@ -175,7 +175,7 @@ class WatchServiceTest {
     ManagedChannel channel = connect();
     assertEquals(
         ErrorCode.INVALID_ARGUMENT, new Call(channel, "key: 'k' cursor: 'x'", 1).failure.join());
-    String huge = "key: 'k' cursor: '" + "x".repeat(20_000) + "'";
+    String huge = "key: 'k' cursor: '" + "x".repeat(70_000) + "'";
     assertEquals(ErrorCode.TOO_LARGE, new Call(channel, huge, 1).failure.join());
     assertEquals(0, node.watches.openWatches());
   }
