@@ -46,6 +46,7 @@ function CollectionList() {
     { header: "Vectors", cell: describeVectors },
     fields("Text fields", "text_fields"),
     fields("Indexes", "indexes"),
+    fields("Aliases", "aliases"),
   ];
   const empty = can("admin")
     ? html`
@@ -92,7 +93,7 @@ function Collection({ name, params }) {
   const documentId = params.get("document");
   const current = Object.fromEntries([...params].filter(([field]) => /^\w+$/.test(field)));
   const linkTo = (id) => href("/collections", { ...current, document: id });
-  const allowed = view.value === "definition" || can("read", { collection: name });
+  const allowed = view.value === "definition" || can("read", { collection: data?.name ?? name });
   return html`
     <${PageHeader}
       title=${html`<a class="link" href="#/collections">Collections</a

@@ -39,9 +39,20 @@ public final class CollectionChanges extends WrappedValue {
         message().toBuilder().clearDropIndexes().addAllDropIndexes(List.of(fields)));
   }
 
-  /** Returns a copy that sets the embedder. Stored vectors are not recomputed. */
+  /**
+   * Returns a copy that sets the embedder. While the collection has vectors, the change is refused
+   * if the model or the field differs; see {@link #withSameModel}.
+   */
   public CollectionChanges withEmbedder(EmbedderConfig config) {
     return new CollectionChanges(message().toBuilder().setEmbedder(config.message()));
+  }
+
+  /**
+   * Returns a copy that confirms that the new embedder produces the vectors that are stored, for
+   * example because its model was only renamed.
+   */
+  public CollectionChanges withSameModel() {
+    return new CollectionChanges(message().toBuilder().setSameModel(true));
   }
 
   /** {@return a copy that removes the embedder} */

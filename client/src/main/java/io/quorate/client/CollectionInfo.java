@@ -6,8 +6,11 @@ import java.util.Optional;
 
 /** Describes a collection that exists or was just dropped. Immutable. */
 public interface CollectionInfo {
-  /** Returns the name of the collection. */
+  /** Returns the collection's own name, also if it was described through an alias. */
   String name();
+
+  /** Returns the aliases that refer to the collection, in order. */
+  List<String> aliases();
 
   /** Returns the current options. */
   CollectionOptions options();

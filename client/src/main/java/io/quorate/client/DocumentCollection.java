@@ -22,7 +22,7 @@ import java.util.Optional;
  * }</pre>
  */
 public interface DocumentCollection {
-  /** {@return the name of the collection} */
+  /** {@return the name or alias with which this view was obtained} */
   String name();
 
   /** Returns a view whose reads use the given consistency level. */
@@ -110,7 +110,8 @@ public interface DocumentCollection {
   }
 
   /**
-   * Deletes the collection and all of its documents.
+   * Deletes the collection and all of its documents. This is refused through an alias, and while
+   * the collection has one.
    *
    * @return a description of the dropped collection
    * @throws NotFoundException if the collection does not exist

@@ -2,6 +2,7 @@ package io.quorate.client;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -45,8 +46,8 @@ public interface QuorateClient extends AutoCloseable {
    * Returns the document API for a collection. This method does not contact the cluster, and the
    * collection need not exist yet.
    *
-   * @param name the collection name: 1 to 128 ASCII letters, digits, underscores, hyphens and
-   *     periods
+   * @param name the name or {@linkplain #setAlias alias} of the collection: 1 to 128 ASCII letters,
+   *     digits, underscores, hyphens and periods
    * @return a view of the collection, with this client's default settings
    */
   DocumentCollection collection(String name);
@@ -57,6 +58,26 @@ public interface QuorateClient extends AutoCloseable {
    * @return the collections, ordered by name
    */
   List<CollectionInfo> collections();
+
+  /**
+   * Creates an alias, or switches it to another collection in one atomic write. An alias can
+   * replace its collection's name in every read and write of documents. It grants no access of its
+   * own.
+   *
+   * @param alias a name that is valid for a collection, and that no collection has
+   * @param collection the name of the collection, which cannot be another alias
+   * @return the alias's previous collection, or an empty optional if the alias is new
+   * @throws NotFoundException if the collection does not exist
+   */
+  Optional<String> setAlias(String alias, String collection);
+
+  /**
+   * Drops an alias, and keeps its collection.
+   *
+   * @return the collection to which the alias referred
+   * @throws NotFoundException if the alias does not exist
+   */
+  String dropAlias(String alias);
 
   /** {@return the lease API, with this client's default settings} */
   Leases leases();

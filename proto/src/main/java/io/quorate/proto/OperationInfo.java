@@ -120,6 +120,8 @@ public record OperationInfo(
             alter.getAddIndexesCount() > 0 ? Effect.STORE : Effect.OTHER, alter.getName());
       }
       case DROP_COLLECTION -> onCollection(Effect.DELETE, operation.getDropCollection().getName());
+      case SET_ALIAS -> onCollection(Effect.OTHER, operation.getSetAlias().getAlias());
+      case FENCE_COLLECTION -> onCollection(Effect.OTHER, operation.getFenceCollection().getName());
       case TRANSACTION -> on(Scope.TRANSACTION, Effect.OTHER, false);
       case LEASE_GRANT -> on(Scope.LEASE, Effect.STORE, false);
       case LEASE_KEEP_ALIVE -> on(Scope.LEASE, Effect.OTHER, false);

@@ -54,6 +54,7 @@ public sealed interface Command {
             UPDATE_DOCUMENTS,
             KIND_NOT_SET ->
             1;
+        case SET_ALIAS, FENCE_COLLECTION -> 3;
         case TRANSACTION ->
             OperationInfo.steps(operation).stream()
                 .mapToInt(step -> minEntryVersion(step))

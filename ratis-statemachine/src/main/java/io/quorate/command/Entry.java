@@ -33,7 +33,8 @@ public record Entry(
    * limits the results that replays add to a session, and never nests the results of resolves.
    *
    * <p>Version 3 has the large operations of {@link io.quorate.store.WorkBudget.Limit}, and allows
-   * longer keys, longer leases, larger transactions, and colons in user names.
+   * longer keys, longer leases, larger transactions, and colons in user names. It adds aliases,
+   * fences and the revisions of collections, and protects the model of stored vectors.
    */
   public static final int VERSION = latestVersion();
 

@@ -128,6 +128,14 @@ public final class Limits {
   public static final Pattern USER_NAME =
       Pattern.compile("(?!\\.\\.?$|node:|mirror:)[A-Za-z0-9._@:-]{1," + AUTH_NAME_CHARS + "}");
 
+  public static final int ALIASES = 10_000;
+  public static final int COLLECTION_ALIASES = 16;
+
+  /** The maximum number of aliases and embedders that one write uses. */
+  public static final int CONDITIONS = 100;
+
+  public static final int FENCE_TTL_MAX_MS = 10_000;
+
   public static final int USERS = 10_000;
   public static final int ROLES = 1000;
   public static final int TOKENS = 10_000;

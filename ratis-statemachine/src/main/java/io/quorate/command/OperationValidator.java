@@ -2,8 +2,10 @@ package io.quorate.command;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.UnknownFieldSet;
 import io.quorate.proto.OperationInfo;
 import io.quorate.proto.v1.AlterCollection;
+import io.quorate.proto.v1.CollectionCondition;
 import io.quorate.proto.v1.Compare;
 import io.quorate.proto.v1.CreateCollection;
 import io.quorate.proto.v1.DeleteDocuments;
@@ -22,6 +24,7 @@ import io.quorate.proto.v1.RecordedRequest;
 import io.quorate.proto.v1.Relation;
 import io.quorate.proto.v1.Replay;
 import io.quorate.proto.v1.Resolve;
+import io.quorate.proto.v1.SetAlias;
 import io.quorate.proto.v1.Transaction;
 import io.quorate.proto.v1.UpdateDocuments;
 import java.util.ArrayList;
@@ -70,11 +73,32 @@ public final class OperationValidator {
    * @throws InvalidCommandException if the operation is invalid or too large
    */
   static Operation validate(Operation operation) {
-    return new OperationValidator(false).normalize(operation);
+    Operation normalized = new OperationValidator(false).normalize(operation);
+    if (operation.getConditionsCount() == 0) {
+      return normalized;
+    }
+    if (operation.getConditionsCount() > Limits.CONDITIONS) {
+      throw new TooLargeException(
+          "a write may use at most %s aliases and embedders".formatted(Limits.CONDITIONS));
+    }
+    Operation.Builder conditional = normalized.toBuilder().clearConditions();
+    operation.getConditionsList().forEach(it -> conditional.addConditions(normalize(it)));
+    return conditional.build();
   }
 
-  /** Returns whether a valid operation may exceed the lower limits of entry version 2. */
+  private static CollectionCondition normalize(CollectionCondition condition) {
+    DocumentValidator.checkCollectionName(condition.getCollection());
+    if (condition.hasAlias()) {
+      DocumentValidator.checkCollectionName(condition.getAlias());
+    }
+    return condition.toBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance()).build();
+  }
+
+  /** Returns whether a valid operation may exceed the limits or the fields of entry version 2. */
   static boolean needsVersion3(Operation operation) {
+    if (operation.getConditionsCount() > 0 || operation.getAlterCollection().getSameModel()) {
+      return true;
+    }
     int size = operation.getSerializedSize();
     if (!operation.hasTransaction() && size <= VERSION_2_KEY_BYTES) {
       return operation.getLeaseGrant().getTtlMs() > Limits.LEASE_TTL_MAX_MS;
@@ -82,6 +106,9 @@ public final class OperationValidator {
     var keys = new ArrayList<ByteString>();
     OperationInfo.steps(operation).forEach(step -> keys.addAll(OperationInfo.of(step).keys()));
     for (Compare compare : OperationInfo.compares(operation)) {
+      if (compare.getDocument().getDefinition()) {
+        return true;
+      }
       keys.addAll(
           List.of(compare.getKey(), compare.getEnd(), compare.getDocument().getCompare().getKey()));
     }
@@ -159,6 +186,16 @@ public final class OperationValidator {
               .build();
       case DROP_COLLECTION -> {
         DocumentValidator.checkCollectionName(operation.getDropCollection().getName());
+        yield operation;
+      }
+      case SET_ALIAS -> {
+        check(operation.getSetAlias());
+        yield operation;
+      }
+      case FENCE_COLLECTION -> {
+        var fence = operation.getFenceCollection();
+        DocumentValidator.checkCollectionName(fence.getName());
+        Limits.check("ttl_ms", fence.getTtlMs(), 1, Limits.FENCE_TTL_MAX_MS);
         yield operation;
       }
       case PUT_DOCUMENTS ->
@@ -320,6 +357,9 @@ public final class OperationValidator {
   private List<Operation> normalizeBranch(List<Operation> steps) {
     var normalized = new ArrayList<Operation>(steps.size());
     for (Operation step : steps) {
+      if (step.getConditionsCount() > 0) {
+        throw new InvalidCommandException("a step of a transaction cannot have conditions");
+      }
       normalized.add(
           switch (OperationInfo.of(step).scope()) {
             case KEYS, KEY_RANGE, DOCUMENTS, TRANSACTION -> normalize(step);
@@ -344,7 +384,13 @@ public final class OperationValidator {
     }
     DocumentValidator.checkCollectionName(compare.getDocument().getCollection());
     Compare inner = compare.getDocument().getCompare();
-    check(inner);
+    if (!compare.getDocument().getDefinition()) {
+      check(inner);
+    } else if (!inner.getKey().isEmpty() || inner.hasVersion()) {
+      throw new InvalidCommandException("a collection has neither a key nor a version to compare");
+    } else {
+      check(inner.toBuilder().setKey(compare.getDocument().getCollectionBytes()).build());
+    }
     if (compare.hasEnd() || inner.hasEnd()) {
       throw new InvalidCommandException("cannot compare a range of documents");
     }
@@ -439,8 +485,20 @@ public final class OperationValidator {
     }
   }
 
+  private static void check(SetAlias set) {
+    DocumentValidator.checkCollectionName(set.getAlias());
+    if (!set.getDrop()) {
+      DocumentValidator.checkCollectionName(set.getCollection());
+    } else if (!set.getCollection().isEmpty() || set.hasCopy()) {
+      throw new InvalidCommandException("a request that drops an alias cannot also switch it");
+    }
+  }
+
   private static AlterCollection normalize(AlterCollection alter) {
     DocumentValidator.checkCollectionName(alter.getName());
+    if (alter.getSameModel() && alter.getEmbedder().getSerializedSize() == 0) {
+      throw new InvalidCommandException("same_model requires an embedder");
+    }
     List<String> added = alter.getAddIndexesList();
     List<String> dropped = alter.getDropIndexesList();
     DocumentValidator.checkFieldNames("indexes", added, Limits.FIELD_INDEXES);

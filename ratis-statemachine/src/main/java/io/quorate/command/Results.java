@@ -40,6 +40,14 @@ public final class Results {
   private Results() {}
 
   /**
+   * Returns whether a command had no effect, and may be submitted again with the same identity.
+   * Such a result is not recorded. The code UNAVAILABLE reports a fence or an outdated condition.
+   */
+  public static boolean isTemporary(OperationResult result) {
+    return result.equals(DEFERRED) || result.getRejected().getCode() == ErrorCode.UNAVAILABLE;
+  }
+
+  /**
    * Returns the result of a command that was rejected and changed no data. A rejection can be
    * recorded in a session and in the change log, which makes its message replicated state.
    * Rewording a released message therefore requires a new entry version.

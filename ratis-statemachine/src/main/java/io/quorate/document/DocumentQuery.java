@@ -295,7 +295,8 @@ public final class DocumentQuery {
       }
     }
     throw new InvalidCommandException(
-        "page token is not valid for this query; restart the query without a page token");
+        "page token is not valid for this query, or its collection or alias has changed; restart"
+            + " the query without a page token");
   }
 
   static void pausePeriodically(int visited, Runnable pause) {

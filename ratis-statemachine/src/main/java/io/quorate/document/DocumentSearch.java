@@ -55,6 +55,10 @@ public final class DocumentSearch {
     DocumentValidator.checkCandidates(request.getCandidates());
     this.state = state;
     this.collection = DocumentQuery.collection(state, request.getCollection());
+    if (request.hasCollectionRevision()
+        && request.getCollectionRevision() != collection.options().getRevision()) {
+      throw new CollectionChangedException(request.getCollection());
+    }
     this.request = request;
     this.context = new QueryContext(state, collection, request.getFilter(), pause);
   }

@@ -14,6 +14,7 @@ import io.quorate.proto.v1.CreateCollection;
 import io.quorate.proto.v1.DeleteDocuments;
 import io.quorate.proto.v1.DeleteDocumentsResult;
 import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.DocumentCompare;
 import io.quorate.proto.v1.DropCollection;
 import io.quorate.proto.v1.EmbedderConfig;
 import io.quorate.proto.v1.ErrorCode;
@@ -25,7 +26,6 @@ import io.quorate.proto.v1.PutDocumentsResult;
 import io.quorate.proto.v1.UpdateDocuments;
 import io.quorate.proto.v1.UpdateDocumentsResult;
 import io.quorate.store.Batch;
-import io.quorate.store.BigEndianLongs;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Hash128;
 import io.quorate.store.Keyspace;
@@ -100,6 +100,9 @@ public final class DocumentTable {
     if (StoredCollection.find(batch, name) != null) {
       return Results.rejected(ErrorCode.ALREADY_EXISTS, "collection " + name + " already exists");
     }
+    if (batch.version() >= 3 && Alias.find(batch, name) != null) {
+      return Results.rejected(ErrorCode.ALREADY_EXISTS, name + " already exists as an alias");
+    }
     if (existing >= Limits.COLLECTIONS) {
       return Results.rejected(
           ErrorCode.REFUSED,
@@ -110,6 +113,9 @@ public final class DocumentTable {
         create.getCollection().toBuilder().setCreateRevision(batch.revision()).build();
     if (options.getTextFieldsCount() > 0) {
       options = options.toBuilder().setAnalyzer(TextFields.ANALYZER).build();
+    }
+    if (batch.version() >= 3) {
+      options = options.toBuilder().setRevision(batch.revision()).build();
     }
     new StoredCollection(number, options).write(batch);
     effects.defined(options);
@@ -132,6 +138,12 @@ public final class DocumentTable {
             ErrorCode.INVALID_ARGUMENT,
             "collection " + alter.getName() + " has no vectors, so it cannot have an embedder");
       }
+      if (batch.version() >= 3 && !alter.getSameModel() && mixesModels(collection, embedder)) {
+        return Results.rejected(
+            ErrorCode.REFUSED,
+            "collection %1$s has vectors that may come from another model or field; embed its documents again with `quorate collection reindex %1$s NEW_NAME`, or pass --same-model (same_model in the APIs) if the new embedder produces the same vectors"
+                .formatted(alter.getName()));
+      }
       options.setEmbedder(embedder);
     }
     if (alter.hasCandidates()) {
@@ -148,11 +160,24 @@ public final class DocumentTable {
     if (rejection != null) {
       return rejection;
     }
-    var altered = new StoredCollection(collection.number(), options.build());
-    altered.write(batch);
-    Collection description = altered.describe(batch);
+    Collection description = collection.redefine(batch, options);
     effects.defined(description);
     return toResult(description);
+  }
+
+  private boolean mixesModels(StoredCollection collection, EmbedderConfig embedder) {
+    return !isSameModel(collection.options().getEmbedder(), embedder)
+        && collection.documents(batch) > 0
+        && DocumentQuery.hasPrefix(batch, Keyspace.documentsByVector(collection.number()));
+  }
+
+  /**
+   * Returns whether two embedders produce equal vectors. Only its URL identifies an unnamed model.
+   */
+  public static boolean isSameModel(EmbedderConfig one, EmbedderConfig other) {
+    return one.getModel().equals(other.getModel())
+        && one.getField().equals(other.getField())
+        && (!one.getModel().isEmpty() || one.getUrl().equals(other.getUrl()));
   }
 
   /**
@@ -162,7 +187,13 @@ public final class DocumentTable {
   public OperationResult drop(DropCollection drop) {
     StoredCollection collection = StoredCollection.find(batch, drop.getName());
     if (collection == null) {
-      return collectionNotFound(drop.getName());
+      return notACollection(batch, drop.getName());
+    }
+    if (collection.options().getAliasesCount() > 0) {
+      return Results.rejected(
+          ErrorCode.REFUSED,
+          "collection %s is in use through the alias %s; switch or drop the alias first"
+              .formatted(drop.getName(), collection.options().getAliases(0)));
     }
     batch.delete(ColumnFamily.DOCUMENT, Keyspace.collection(drop.getName()));
     batch.put(ColumnFamily.DOCUMENT, Keyspace.dropped(collection.number()), Bytes.EMPTY);
@@ -180,6 +211,9 @@ public final class DocumentTable {
     StoredCollection collection = StoredCollection.find(batch, put.getCollection());
     if (collection == null) {
       return collectionNotFound(put.getCollection());
+    }
+    if (isFenced(collection)) {
+      return fenced(collection);
     }
     for (Document document : put.getDocumentsList()) {
       String validationError = collection.validationError(document);
@@ -210,7 +244,7 @@ public final class DocumentTable {
       versions.add(written.version());
       created += old == null ? 1 : 0;
     }
-    adjustDocumentCount(collection, created);
+    count(collection, versions.size(), created);
     return OperationResult.newBuilder()
         .setPutDocuments(PutDocumentsResult.newBuilder().addAllVersions(versions))
         .build();
@@ -329,6 +363,9 @@ public final class DocumentTable {
     if (collection == null) {
       return collectionNotFound(update.getCollection());
     }
+    if (isFenced(collection)) {
+      return fenced(collection);
+    }
     OperationResult rejection =
         checkPrecondition(collection, update.getIdsList(), update.getPrecondition());
     if (rejection != null) {
@@ -355,6 +392,7 @@ public final class DocumentTable {
       versions.add(
           write(collection, document.build(), true, old, old.vectorHash(), old.vector()).version());
     }
+    count(collection, versions.size(), 0);
     return OperationResult.newBuilder()
         .setUpdateDocuments(UpdateDocumentsResult.newBuilder().addAllVersions(versions))
         .build();
@@ -369,6 +407,9 @@ public final class DocumentTable {
     StoredCollection collection = StoredCollection.find(batch, delete.getCollection());
     if (collection == null) {
       return collectionNotFound(delete.getCollection());
+    }
+    if (isFenced(collection)) {
+      return fenced(collection);
     }
     OperationResult rejection =
         checkPrecondition(collection, delete.getIdsList(), delete.getPrecondition());
@@ -401,7 +442,7 @@ public final class DocumentTable {
         }
       }
     }
-    adjustDocumentCount(collection, -deleted);
+    count(collection, deleted, -deleted);
     var result = DeleteDocumentsResult.newBuilder().setDeleted(deleted).setRemaining(remaining);
     return OperationResult.newBuilder().setDeleteDocuments(result).build();
   }
@@ -417,21 +458,40 @@ public final class DocumentTable {
     effects.deleted(collection.options().getName(), old.describe(id).build(), old.vector());
   }
 
-  private void adjustDocumentCount(StoredCollection collection, int delta) {
-    if (delta != 0) {
-      batch.put(
-          ColumnFamily.DOCUMENT,
-          Keyspace.documentCount(collection.number()),
-          Bytes.wrap(BigEndianLongs.bytes(collection.documents(batch) + delta)));
+  private void count(StoredCollection collection, int changed, int added) {
+    if (added != 0 || (changed > 0 && batch.version() >= 3)) {
+      collection
+          .counters(batch)
+          .afterWrite(added, batch.revision())
+          .write(batch, collection.number());
     }
   }
 
+  private boolean isFenced(StoredCollection collection) {
+    return batch.version() >= 3 && collection.counters(batch).isFenced(batch);
+  }
+
+  private static OperationResult fenced(StoredCollection collection) {
+    return Results.rejected(
+        ErrorCode.UNAVAILABLE,
+        "writes to collection %s are paused while a reindex switches its alias; retry shortly"
+            .formatted(collection.options().getName()));
+  }
+
   /**
-   * Returns a document without its metadata, for evaluating a transaction's conditions. Returns
-   * null if the document does not exist.
+   * Returns the version and the revisions of the document or collection that a transaction
+   * compares, or null if it does not exist.
    */
-  public static @Nullable Document find(StateReader state, String collection, String id) {
-    StoredCollection stored = StoredCollection.find(state, collection);
+  public static @Nullable Document find(StateReader state, DocumentCompare compare) {
+    StoredCollection stored = StoredCollection.find(state, compare.getCollection());
+    if (stored != null && compare.getDefinition()) {
+      return Document.newBuilder()
+          .setVersion(1)
+          .setRevision(stored.options().getRevision())
+          .setCreateRevision(stored.options().getCreateRevision())
+          .build();
+    }
+    String id = compare.getCompare().getKey().toStringUtf8();
     DocumentRecord record = stored == null ? null : DocumentRecord.find(state, stored.keyOf(id));
     return record == null ? null : record.describe(id).build();
   }
@@ -440,6 +500,14 @@ public final class DocumentTable {
     return OperationResult.newBuilder()
         .setCollection(CollectionResult.newBuilder().setCollection(collection))
         .build();
+  }
+
+  /** Rejects an operation that needs the name of a collection, and does not accept an alias. */
+  static OperationResult notACollection(Batch batch, String name) {
+    return batch.version() >= 3 && Alias.find(batch, name) != null
+        ? Results.rejected(
+            ErrorCode.REFUSED, name + " is an alias; use the name of its collection instead")
+        : collectionNotFound(name);
   }
 
   private static OperationResult collectionNotFound(String collection) {

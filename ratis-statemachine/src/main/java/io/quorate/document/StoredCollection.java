@@ -63,17 +63,32 @@ record StoredCollection(long number, Collection options) {
     return Keyspace.vectors(number).concat(Bytes.utf8(id));
   }
 
+  /** Stores a changed definition, and returns its description. */
+  Collection redefine(Batch batch, Collection.Builder changed) {
+    if (batch.version() >= 3) {
+      changed.setRevision(batch.revision());
+    }
+    var redefined = new StoredCollection(number, changed.build());
+    redefined.write(batch);
+    return redefined.describe(batch);
+  }
+
+  CollectionCounters counters(StateReader state) {
+    return CollectionCounters.read(state, number);
+  }
+
   long documents(StateReader state) {
-    Bytes stored = state.get(ColumnFamily.DOCUMENT, Keyspace.documentCount(number));
-    return stored == null ? 0 : BigEndianLongs.get(stored.array(), 0);
+    return counters(state).documents();
   }
 
   /** Returns the client-facing description of the collection, including its document count. */
   Collection describe(StateReader state) {
+    CollectionCounters counters = counters(state);
     return options.toBuilder()
         .clearIndexes()
         .addAllIndexes(indexedFields())
-        .setDocuments(documents(state))
+        .setDocuments(counters.documents())
+        .setDataRevision(counters.dataRevision())
         .build();
   }
 

@@ -21,6 +21,7 @@ import io.quorate.command.ReplicaSet;
 import io.quorate.command.Requester;
 import io.quorate.command.Results;
 import io.quorate.digest.Digest;
+import io.quorate.document.AliasTable;
 import io.quorate.document.DocumentQuery;
 import io.quorate.document.DocumentTable;
 import io.quorate.document.DroppedCollections;
@@ -163,6 +164,7 @@ final class CommandApplier {
     private final KvTable kv;
     private final LeaseTable leases;
     private final DocumentTable documents;
+    private final AliasTable aliases;
     private final IdempotencyTable idempotency;
     private boolean digestMarked;
     private long previousBytes;
@@ -185,6 +187,7 @@ final class CommandApplier {
       this.kv = new KvTable(batch, headers, expiries, this);
       this.leases = new LeaseTable(batch, this, resource -> denied = resource);
       this.documents = new DocumentTable(batch, this);
+      this.aliases = new AliasTable(batch, this);
     }
 
     List<AppliedCommand> apply(Entry entry) {
@@ -249,7 +252,7 @@ final class CommandApplier {
         return earlyResult.get();
       }
       OperationResult result = executeWithinBudget(proposed, ordinal);
-      if (result.equals(Results.DEFERRED)) {
+      if (Results.isTemporary(result)) {
         sessions.defer(proposed, batch);
       } else {
         sessions.record(proposed, result, batch);
@@ -291,7 +294,7 @@ final class CommandApplier {
 
     private AppliedCommand applyWithoutSession(ProposedCommand proposed, int ordinal) {
       OperationResult result = executeWithinBudget(proposed, ordinal);
-      if (!result.equals(Results.DEFERRED)) {
+      if (!Results.isTemporary(result)) {
         changes.endOperation(batch, ordinal, revisions.last(), proposed.requestId(), null);
       }
       return new AppliedCommand(result, batch.index(), false);
@@ -311,7 +314,7 @@ final class CommandApplier {
         return new AppliedCommand(Results.NOT_APPLIED, batch.index(), false);
       }
       AppliedCommand applied = applyWithoutSession(proposed, ordinal);
-      if (!applied.result().equals(Results.DEFERRED)) {
+      if (!Results.isTemporary(applied.result())) {
         idempotency.record(user, key, applied.result());
       }
       return applied;
@@ -381,7 +384,10 @@ final class CommandApplier {
     private OperationResult execute(ProposedCommand proposed, int ordinal) {
       requester = proposed.requester();
       return switch (proposed.command()) {
-        case ClientOperation(Operation operation) -> execute(operation, proposed, ordinal);
+        case ClientOperation(Operation operation) -> {
+          OperationResult outdated = aliases.checkConditions(operation);
+          yield outdated != null ? outdated : execute(operation, proposed, ordinal);
+        }
         case Command.DeleteDropped command -> new DroppedCollections(batch).deleteDropped(command);
         case Command.MaintainIndexes command -> new IndexMaintenance(batch).advance(command);
         case Command.ExpireLeases expire -> leases.expire(expire);
@@ -443,6 +449,8 @@ final class CommandApplier {
                     operation.getCreateCollection(), derivedId(ordinal), collectionCount));
         case ALTER_COLLECTION -> atomically(() -> documents.alter(operation.getAlterCollection()));
         case DROP_COLLECTION -> countCollection(-1, documents.drop(operation.getDropCollection()));
+        case SET_ALIAS -> aliases.set(operation.getSetAlias());
+        case FENCE_COLLECTION -> aliases.fence(operation.getFenceCollection(), derivedId(ordinal));
         case PUT_DOCUMENTS -> atomically(() -> documents.put(operation.getPutDocuments()));
         case DELETE_DOCUMENTS -> atomically(() -> documents.delete(operation.getDeleteDocuments()));
         case UPDATE_DOCUMENTS -> atomically(() -> documents.update(operation.getUpdateDocuments()));
@@ -553,8 +561,8 @@ final class CommandApplier {
     }
 
     /**
-     * Derives a lease or session ID from the log index and the command's position in its entry. The
-     * ID is unique within this log.
+     * Derives the ID of a lease, session, collection or fence from the log index and the command's
+     * position in its entry. The ID is unique within this log.
      */
     private long derivedId(int ordinal) {
       return batch.index() * Limits.ENTRY_COMMANDS + ordinal;

@@ -12,6 +12,7 @@ import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.digest.Digest;
 import io.quorate.digest.DigestMark;
+import io.quorate.document.Alias;
 import io.quorate.kv.HeaderTable;
 import io.quorate.kv.KvCache;
 import io.quorate.proto.v1.AuthPolicy;
@@ -34,8 +35,10 @@ import io.quorate.store.StoreOptions;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -132,6 +135,8 @@ public final class Engine implements AutoCloseable {
 
   private volatile @Nullable Consumer<StateView> markListener;
 
+  private final Map<String, Alias> aliases = new ConcurrentHashMap<>();
+
   private Engine(RocksStore store, KvCache cache, HeaderTable headers) {
     this.store = store;
     this.cache = cache;
@@ -143,6 +148,7 @@ public final class Engine implements AutoCloseable {
     this.durable = head.applied();
     this.configuration = AppliedConfiguration.load(store);
     this.trimmedTo = head.changes().first();
+    Alias.load(store, aliases);
     List<DigestMark> marks = digestMarks();
     this.lastMark = marks.isEmpty() ? null : marks.getLast();
   }
@@ -265,6 +271,14 @@ public final class Engine implements AutoCloseable {
    */
   public boolean hasDropped() {
     return head.documents().hasDropped();
+  }
+
+  /**
+   * Returns what an alias refers to, without blocking. The result is at least as recent as any view
+   * that was opened before the call.
+   */
+  public Optional<Alias> alias(String name) {
+    return Optional.ofNullable(aliases.get(name));
   }
 
   /** Returns whether a collection has existed at any time since this engine was opened. */
@@ -395,6 +409,7 @@ public final class Engine implements AutoCloseable {
     try (Snapshot beforeDelete = batch.hasDeletedRanges() ? store.snapshot() : null) {
       synchronized (commitLock) {
         committing = true;
+        Alias.update(batch, aliases);
         onResults.accept(results);
         // Invalidate the cached keys first, because the write may fail with an exception.
         cache.invalidate(batch);

@@ -34,7 +34,7 @@ public record StoredRecordIdentity(String kind, String collection, Bytes key) {
       case VECTOR -> ofDocument(state, "document", BigEndianLongs.get(key.array(), 0), key.from(8));
       case DOCUMENT ->
           switch (key.array()[0]) {
-            case 'c' -> new StoredRecordIdentity("collection", "", key.from(1));
+            case 'a', 'c' -> new StoredRecordIdentity("collection", "", key.from(1));
             case 'd' -> ofDocument(state, "document", Keyspace.firstNumber(key), key.from(9));
             case 'i' -> ofDocument(state, "index", Keyspace.firstNumber(key), afterLastZero(key));
             case 'v' -> ofDocument(state, "index", Keyspace.firstNumber(key), key.from(25));

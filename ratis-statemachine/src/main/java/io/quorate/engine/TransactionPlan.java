@@ -110,9 +110,8 @@ final class TransactionPlan {
           : isSatisfied(compare, record);
     }
     Compare inner = compare.getDocument().getCompare();
-    Document found =
-        DocumentTable.find(
-            state, compare.getDocument().getCollection(), inner.getKey().toStringUtf8());
+    Document found = DocumentTable.find(state, compare.getDocument());
+
     return isSatisfied(inner, found == null ? ABSENT : asRecord(found));
   }
 

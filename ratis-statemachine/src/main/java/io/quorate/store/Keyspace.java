@@ -44,9 +44,10 @@ import java.nio.charset.StandardCharsets;
  *          'o'                            → timeline of the backup that the cluster was restored from, as JSON
  *          'm' index:8                    → digest root:16
  * document 'c' name                       → collection:8 Collection (document.proto)
+ *          'a' alias                      → revision:8 name of the collection
  *          'g' collection:8               → deletion cursor of a dropped collection that still has records
  *          'b' collection:8 field:1        → progress of an index that is being built or deleted; see IndexTask
- *          'n' collection:8               → document count:8
+ *          'n' collection:8               → document count:8 [dataRevision:8 fence:8 fenceTerm:8 fenceExpires:8]; see CollectionCounters
  *          'd' collection:8 id            → version:8 revision:8 createRevision:8 hashOfVectorRecord:16 hashOfVector:16 metadata
  *          'v' collection:8 hashOfVector:16 id → (empty)     documents by vector hash
  *          'i' collection:8 field:1 section:1 value id → id  documents by indexed field; see FieldIndex
@@ -77,6 +78,7 @@ public final class Keyspace {
   public static final Bytes REPLICAS_KEY = Bytes.utf8("p");
   public static final Bytes CONFIGURATION_KEY = Bytes.utf8("c");
   public static final Bytes COLLECTIONS = Bytes.utf8("c");
+  public static final Bytes ALIASES = Bytes.utf8("a");
   public static final Bytes DROPPED = Bytes.utf8("g");
   public static final Bytes INDEX_TASKS = Bytes.utf8("b");
 
@@ -225,6 +227,10 @@ public final class Keyspace {
 
   public static Bytes collection(String name) {
     return key('c', name);
+  }
+
+  public static Bytes alias(String name) {
+    return key('a', name);
   }
 
   public static Bytes dropped(long collection) {

@@ -84,6 +84,15 @@ class CodecTest {
               List.of(DELETE)),
           TestOperations.createCollection(COLLECTION),
           TestOperations.dropCollection("docs"),
+          TestOperations.of(it -> it.getFenceCollectionBuilder().setName("docs").setTtlMs(1000)),
+          TestOperations.of(it -> {
+            it.getSetAliasBuilder()
+                .setAlias("a")
+                .setCollection("copy")
+                .getCopyBuilder()
+                .setFence(1);
+            it.addConditionsBuilder().setAlias("a").setCollection("docs");
+          }),
           TestOperations.putDocuments("docs", List.of(DOCUMENT), TestOperations.ABSENT),
           DELETE,
           TestOperations.updateDocuments(

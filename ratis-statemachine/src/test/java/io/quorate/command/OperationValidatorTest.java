@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
@@ -290,9 +291,12 @@ class OperationValidatorTest {
 
   @Test
   void theShortcutsCoverAllNestedMessages() {
+    // The validator removes the unknown fields of the conditions.
     assertEquals(
-        Operation.getDescriptor().getOneofs().getFirst().getFields().stream()
-            .map(FieldDescriptor::getName)
+        Stream.concat(
+                Operation.getDescriptor().getOneofs().getFirst().getFields().stream()
+                    .map(FieldDescriptor::getName),
+                Stream.of("conditions"))
             .toList(),
         messageFields(Operation.getDefaultInstance()));
     assertEquals(List.of("precondition"), messageFields(Put.getDefaultInstance()));

@@ -291,7 +291,8 @@ class DocumentModelTest {
         if (model.containsKey(options.getName())) {
           yield rejected(ErrorCode.ALREADY_EXISTS);
         }
-        Collection created = options.toBuilder().setCreateRevision(revision).build();
+        Collection created =
+            options.toBuilder().setCreateRevision(revision).setRevision(revision).build();
         model.put(options.getName(), new Documents(created, new TreeMap<>()));
         yield TestResults.collection(created);
       }
@@ -307,6 +308,11 @@ class DocumentModelTest {
       case TRANSACTION -> transact(operation.getTransaction());
       default -> Results.DONE;
     };
+  }
+
+  private void changed(Documents documents) {
+    Collection options = documents.options.toBuilder().setDataRevision(revision).build();
+    model.put(options.getName(), new Documents(options, documents.byId));
   }
 
   private static Collection described(Documents documents) {
@@ -341,6 +347,7 @@ class DocumentModelTest {
               .build();
       collection.byId.put(document.getId(), written);
       versions.add(written.getVersion());
+      changed(collection);
     }
     return TestResults.putDocuments(versions);
   }
@@ -360,6 +367,7 @@ class DocumentModelTest {
       if (old != null && Filter.of(delete.getFilter()).matches(old.getMetadata())) {
         collection.byId.remove(id);
         deleted++;
+        changed(collection);
       }
     }
     return TestResults.deleteDocuments(deleted);

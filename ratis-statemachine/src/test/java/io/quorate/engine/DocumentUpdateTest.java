@@ -150,7 +150,9 @@ class DocumentUpdateTest extends EngineFixture {
 
   @Test
   void embedderIsValidatedSetAndRemoved() {
-    create(Map.of());
+    driver.run(
+        TestOperations.createCollection(
+            Collection.newBuilder().setName("c").setDimension(1).build()));
     assertEquals(EMBEDDER, setEmbedder(EMBEDDER.toBuilder().clearField().build()).getEmbedder());
     assertFalse(setEmbedder(EmbedderConfig.getDefaultInstance()).hasEmbedder());
     for (String url : List.of("", "file:///x", "http://", "http://user:password@host/v1")) {

@@ -171,7 +171,7 @@ class SearchExplanationTest extends EngineFixture {
     assertEquals(50, altered.getCandidates());
     assertEquals(Quantization.QUANTIZATION_OFF, altered.getQuantization());
     assertEquals(
-        altered.toBuilder().clearQuantization().build(),
+        altered.toBuilder().clearQuantization().setRevision(altered.getRevision() + 1).build(),
         alter(AlterCollection.newBuilder().setQuantization(Quantization.QUANTIZATION_AUTO))
             .getCollection()
             .getCollection());

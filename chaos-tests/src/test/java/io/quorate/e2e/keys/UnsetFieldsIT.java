@@ -57,7 +57,7 @@ class UnsetFieldsIT {
 
   @Test
   void noEmptyOperationChangesData() {
-    for (var kind : Operation.getDescriptor().getFields()) {
+    for (var kind : Operation.getDescriptor().getOneofs().getFirst().getFields()) {
       try {
         write(kind.getName() + " {}");
       } catch (StatusRuntimeException e) {

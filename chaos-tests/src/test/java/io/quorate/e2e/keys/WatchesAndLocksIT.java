@@ -9,9 +9,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.chaos.Clusters;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.client.CollectionOptions;
 import io.quorate.client.CursorExpiredException;
 import io.quorate.client.DataLoss;
 import io.quorate.client.DistributedLock;
+import io.quorate.client.Document;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ReadPreference;
 import io.quorate.client.ReplayStatus;
@@ -87,6 +89,22 @@ class WatchesAndLocksIT {
     }
     assertEquals(released.leaseId(), after.locks().holder("released").orElseThrow().leaseId());
     assertTrue(acquire(after, "discarded").fencingToken() > discarded.fencingToken());
+  }
+
+  @Test
+  void aRestoreReturnsAnAliasToItsCollectionAtThatTime() {
+    var node = startArchiving();
+    var before = node.newClient();
+    before.collection("a").create(CollectionOptions.documents());
+    before.collection("b").create(CollectionOptions.documents());
+    before.setAlias("docs", "a");
+    long point = before.collection("docs").insert(Document.of("d")).write().token().index();
+    before.setAlias("docs", "b");
+
+    var restore = TestBackups.point(repository, TestBackups.awaitArchived(repository, point));
+    assertTrue(node.client().admin().restore(restore, _ -> {}).done());
+
+    assertTrue(node.newClient().collection("docs").get("d").isPresent());
   }
 
   @Test

@@ -146,6 +146,9 @@ final class AccessCases {
     step("update_documents { collection: 'docs' unset: 'n' }", WRITE_DOCUMENTS, READ_DOCUMENTS);
     read("count_documents { collection: 'docs' }", READ_DOCUMENTS);
     write("drop_collection { name: '$OLD' }", OK, ADMIN_COLLECTIONS);
+    write("set_alias { alias: '$NEW' collection: '$OLD' }", OK, ADMIN_COLLECTIONS);
+    write("set_alias { alias: '$NEW' drop: true }", REJECTED, ADMIN_COLLECTIONS);
+    write("fence_collection { name: '$OLD' ttl_ms: 1 }", OK, ADMIN_COLLECTIONS);
     read("list_collections {}");
     read("list_collections { name: '$OLD' }", ADMIN_COLLECTIONS);
     read("get_documents { collection: 'docs' ids: 'd' }", READ_DOCUMENTS);
@@ -306,6 +309,8 @@ final class AccessCases {
     add(null, "PATCH /v1/collections/$OLD {'add_indexes':['n']}", OK, ADMIN_COLLECTIONS);
     admin(null, "PUT /v1/collections/$NEW {'dimension':2,'embedder':{'url':'http://e/v1'}}", OK);
     add(null, "DELETE /v1/collections/$OLD", OK, ADMIN_COLLECTIONS);
+    add(null, "PUT /v1/aliases/$NEW {'collection':'$OLD'}", OK, ADMIN_COLLECTIONS);
+    add(null, "DELETE /v1/aliases/$NEW", REJECTED, ADMIN_COLLECTIONS);
     // Any grant on a collection reveals its definition, so this one has no grants.
     admin(null, "GET /v1/collections/none", REJECTED);
     String docs = " /v1/collections/docs";

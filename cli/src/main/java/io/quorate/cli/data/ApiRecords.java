@@ -8,6 +8,7 @@ import io.quorate.client.SearchResult;
 import io.quorate.client.WriteInfo;
 import io.quorate.client.internal.DocumentCodec;
 import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.EmbedderConfig;
 import io.quorate.proto.v1.Highlight;
 import io.quorate.proto.v1.IndexProgress;
 import io.quorate.proto.v1.KeyValue;
@@ -85,6 +86,7 @@ final class ApiRecords {
     var options = collection.options();
     return new CollectionInfo(
         collection.name(),
+        collection.aliases(),
         options.dimension(),
         CollectionRoutes.Metric.valueOf(options.metric().name()),
         options.indexes(),
@@ -100,6 +102,14 @@ final class ApiRecords {
         collection.documents(),
         collection.indexing().stream().map(ApiRecords::encode).toList(),
         collection.recall().map(ApiRecords::encode).orElse(null));
+  }
+
+  static EmbedderConfig encode(io.quorate.client.EmbedderConfig embedder) {
+    return EmbedderConfig.newBuilder()
+        .setUrl(embedder.url())
+        .setModel(embedder.model())
+        .setField(embedder.field())
+        .build();
   }
 
   static ByteString encode(Bytes bytes) {

@@ -22,10 +22,14 @@ import io.quorate.client.RequestListener;
 import io.quorate.client.Topology;
 import io.quorate.client.TransactionResult;
 import io.quorate.client.WriteConcern;
+import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.SetAlias;
+import io.quorate.proto.v1.WriteReply;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
@@ -123,6 +127,33 @@ public final class ClientImpl implements QuorateClient {
   public ReadReply read(Kv view, ReadRequest.Builder request) {
     CallOptions options = ((KvImpl) view).callOptions();
     return context.block(options.timeout(), 0, scope -> kvCalls.read(options, request, scope));
+  }
+
+  /** Runs a write that only the CLI offers, with the options of a view from {@link #kv}. */
+  public WriteReply write(Kv view, Operation operation) {
+    CallOptions options = ((KvImpl) view).callOptions();
+    return context
+        .block(
+            options.timeout(),
+            operation.getSerializedSize(),
+            scope -> kvCalls.write(options, operation, scope))
+        .reply();
+  }
+
+  @Override
+  public Optional<String> setAlias(String alias, String collection) {
+    return Optional.of(change(SetAlias.newBuilder().setAlias(alias).setCollection(collection)))
+        .filter(previous -> !previous.isEmpty());
+  }
+
+  @Override
+  public String dropAlias(String alias) {
+    return change(SetAlias.newBuilder().setAlias(alias).setDrop(true));
+  }
+
+  private String change(SetAlias.Builder alias) {
+    var reply = write(kv(), Operation.newBuilder().setSetAlias(alias).build());
+    return reply.getResult().getCollection().getPrevious();
   }
 
   @Override

@@ -55,6 +55,7 @@ public final class DocumentCodec {
     WrappedValue prototype = CollectionOptions.documents();
     return new Results.CollectionInfo(
         collection.getName(),
+        collection.getAliasesList(),
         (CollectionOptions) prototype.wrap(options.build()),
         collection.getAnalyzer(),
         collection.getCreateRevision(),

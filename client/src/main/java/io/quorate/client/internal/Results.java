@@ -41,6 +41,7 @@ public final class Results {
 
   public record CollectionInfo(
       String name,
+      List<String> aliases,
       CollectionOptions options,
       int analyzer,
       long createRevision,

@@ -40,7 +40,7 @@ abstract class ScanCursorImpl<T> implements Iterable<T>, AutoCloseable {
   private final ClientContext context;
   private final KvCalls kv;
   private final CallOptions callOptions;
-  private final ScanRequest request;
+  private ScanRequest request;
   private final ArrayDeque<T> records = new ArrayDeque<>();
   private ClientContext.@Nullable Pending<RawPage> prefetch;
 
@@ -125,6 +125,8 @@ abstract class ScanCursorImpl<T> implements Iterable<T>, AutoCloseable {
       throw failure;
     }
     if (header == null) {
+      // The snapshot belongs to this collection, even if an alias is switched during the scan.
+      request = request.toBuilder().setCollection(page.found().getCollection().getName()).build();
       header = page.header();
       context.token.observe(page.header().token());
     }

@@ -239,7 +239,7 @@ public final class MirrorNode extends AbstractNode {
     if (!source.confirmsReads()) {
       api = new KvApi(api.writes(), new MirrorReads.EventualByDefault(api.reads()), api.watches());
     }
-    servers.serveClients(api, reporter, _ -> 0);
+    servers.serveClients(api, reporter, _ -> 0, state.local()::alias);
     resources.add(() -> {
       watches.close();
       servers.drain();

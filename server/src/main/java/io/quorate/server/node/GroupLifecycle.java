@@ -69,7 +69,7 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
     Group group = groups.open(context, spec);
     nodes.enableJoins(group.joinService());
     KvApi api = group.metered(group.kv());
-    servers.serveClients(api, group.topology(), group::epochOfRevision);
+    servers.serveClients(api, group.topology(), group::epochOfRevision, group::alias);
     servers.serveEtcd(group);
     servers.grpc.resume();
     current = group;

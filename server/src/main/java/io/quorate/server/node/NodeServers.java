@@ -1,5 +1,6 @@
 package io.quorate.server.node;
 
+import io.quorate.document.Alias;
 import io.quorate.server.admin.AdminCallTable;
 import io.quorate.server.admin.AdminServices;
 import io.quorate.server.admission.Admission;
@@ -21,6 +22,7 @@ import io.quorate.server.http.HttpConfig;
 import io.quorate.server.http.HttpServer;
 import io.quorate.server.node.group.Group;
 import io.quorate.server.replication.snapshot.SnapshotServer;
+import io.quorate.server.request.alias.AliasResolver;
 import io.quorate.server.request.lock.LockService;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.security.AuthorizedKv;
@@ -30,6 +32,7 @@ import io.quorate.server.shipping.LogShipper;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -119,14 +122,19 @@ public final class NodeServers {
    *
    * @param epochOfRevision returns the epoch in which a revision was assigned, or 0 if it is
    *     unknown
+   * @param aliases looks up an alias without blocking
    */
-  public void serveClients(KvApi kv, TopologySource topology, LongUnaryOperator epochOfRevision) {
+  public void serveClients(
+      KvApi kv,
+      TopologySource topology,
+      LongUnaryOperator epochOfRevision,
+      Function<String, Optional<Alias>> aliases) {
     KvApi intercepted = kv;
     for (var interceptor : config.interceptors(KvApi.Interceptor.class)) {
       intercepted = interceptor.intercept(intercepted);
     }
     KvApi api = node.tracing.decorate(node.load.decorate(intercepted));
-    var checks = new AuthorizedKv(authorizer, api);
+    var checks = new AliasResolver(new AuthorizedKv(authorizer, api), aliases);
     var authorized = new KvApi(checks, checks, checks);
     var service = new KvService(checks, checks, topology, errors);
     var locks =

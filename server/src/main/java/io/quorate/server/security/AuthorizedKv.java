@@ -14,6 +14,7 @@ import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.ForwardingWatchStream;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
@@ -240,46 +241,21 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api)
    */
   private WatchStream checkEachResponse(
       WatchStream stream, WatchRequest request, Access access, Authorizer.Registration slot) {
-    return new WatchStream() {
+    return new ForwardingWatchStream(stream) {
       private Access checked = access;
       private Deadline nextCheck = Deadline.after(WATCH_RECHECK_INTERVAL);
 
       @Override
-      public @Nullable WatchResponse poll() {
-        return authorize(stream.poll());
-      }
-
-      @Override
-      public @Nullable WatchResponse pollRecent(int maxBytes) {
-        return authorize(stream.pollRecent(maxBytes));
-      }
-
-      private @Nullable WatchResponse authorize(@Nullable WatchResponse response) {
-        if (response != null && (!isCurrent(checked) || nextCheck.isPast())) {
+      protected void inspect(WatchResponse response) {
+        if (!isCurrent(checked) || nextCheck.isPast()) {
           checked = checkAgain(WATCH, request, checked);
           nextCheck = Deadline.after(WATCH_RECHECK_INTERVAL);
         }
-        return response;
-      }
-
-      @Override
-      public void putBack() {
-        stream.putBack();
-      }
-
-      @Override
-      public void requestProgress(long revision) {
-        stream.requestProgress(revision);
-      }
-
-      @Override
-      public void onAvailable(Runnable listener) {
-        stream.onAvailable(listener);
       }
 
       @Override
       public void close() {
-        stream.close();
+        super.close();
         slot.close();
       }
     };
@@ -310,6 +286,11 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api)
         policy != null && policy.enforced,
         identity,
         context.withCaller(caller));
+  }
+
+  /** Returns whether a request's caller has any grant on a collection. */
+  public boolean seesCollection(RequestContext context, String name) {
+    return access(context).identity.permissions().seesCollection(name);
   }
 
   private boolean isCurrent(Access access) {

@@ -7,6 +7,7 @@ import static io.quorate.proto.v1.Permission.WRITE;
 import com.google.common.base.Ascii;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
+import io.quorate.proto.v1.CollectionCondition;
 import io.quorate.proto.v1.Compare;
 import io.quorate.proto.v1.Delete;
 import io.quorate.proto.v1.DeleteDocuments;
@@ -18,10 +19,12 @@ import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.PutDocuments;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ScanRequest;
+import io.quorate.proto.v1.SetAlias;
 import io.quorate.proto.v1.Transaction;
 import io.quorate.proto.v1.UpdateDocuments;
 import io.quorate.proto.v1.WatchRequest;
 import io.quorate.server.api.RequestException;
+import java.util.List;
 
 /**
  * Defines the permissions that each request needs. Every method throws PERMISSION_DENIED for the
@@ -67,6 +70,8 @@ record PermissionCheck(Identity caller) {
               operation.getAlterCollection().getName(),
               operation.getAlterCollection().hasEmbedder());
       case DROP_COLLECTION -> collection(ADMIN, operation.getDropCollection().getName());
+      case SET_ALIAS -> setAlias(operation.getSetAlias(), operation.getConditionsList());
+      case FENCE_COLLECTION -> collection(ADMIN, operation.getFenceCollection().getName());
       case PUT_DOCUMENTS -> putDocuments(operation.getPutDocuments());
       case DELETE_DOCUMENTS -> deleteDocuments(operation.getDeleteDocuments());
       case UPDATE_DOCUMENTS -> updateDocuments(operation.getUpdateDocuments());
@@ -192,6 +197,20 @@ record PermissionCheck(Identity caller) {
         && (!setsEmbedder
             || caller.permissions().isAdmin()
             || deny(ADMIN, "the cluster, which setting an embedder requires"));
+  }
+
+  /**
+   * A new alias needs the permission for its name, and an existing one that for its collection. The
+   * engine rejects a change of an existing alias unless a condition names that collection.
+   */
+  private boolean setAlias(SetAlias set, List<CollectionCondition> conditions) {
+    String current =
+        conditions.stream()
+            .filter(condition -> condition.getAlias().equals(set.getAlias()))
+            .map(CollectionCondition::getCollection)
+            .findAny()
+            .orElse(set.getAlias());
+    return collection(ADMIN, current) && (set.getDrop() || collection(ADMIN, set.getCollection()));
   }
 
   /** Clients send an empty precondition with unconditional writes. */

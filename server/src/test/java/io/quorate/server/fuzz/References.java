@@ -1,12 +1,14 @@
 package io.quorate.server.fuzz;
 
 import io.quorate.command.Results;
+import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.OperationResult;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** What the clients have learned from their results, and can refer to in later requests. */
 final class References {
@@ -16,9 +18,11 @@ final class References {
   private final List<Long> leases = new ArrayList<>(List.of(1L));
   private final List<OperationResult> results = new ArrayList<>(List.of(Results.DONE));
   private final Map<Long, Long> sequences = new HashMap<>();
+  private final Map<String, String> aliases = new HashMap<>();
   private long fresh = 10;
 
   long revision;
+  long fence;
   long epoch = 1;
   long nextChange = 1;
 
@@ -30,6 +34,10 @@ final class References {
     } else if (result.hasLease() && result.getLease().getLeaseId() != 0) {
       remember(leases, result.getLease().getLeaseId());
     }
+    Collection collection = result.getCollection().getCollection();
+    aliases.values().removeIf(collection.getName()::equals);
+    collection.getAliasesList().forEach(alias -> aliases.put(alias, collection.getName()));
+    fence = Math.max(fence, result.getCollection().getFence());
     if (!result.hasRejected()) {
       remember(results, result);
     }
@@ -46,6 +54,10 @@ final class References {
   /** Returns the latest session for 0, the one before it for 1, and so on. */
   long session(int back) {
     return sessions.get(back % sessions.size());
+  }
+
+  Optional<String> collectionOf(String alias) {
+    return Optional.ofNullable(aliases.get(alias));
   }
 
   long lease(int back) {

@@ -1,14 +1,19 @@
 package io.quorate.server.fuzz;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
 import io.quorate.change.ChangeRecord;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
 import io.quorate.command.Limits;
+import io.quorate.document.Alias;
 import io.quorate.document.SearchIndex;
 import io.quorate.engine.Engine;
 import io.quorate.engine.StateView;
@@ -24,7 +29,9 @@ import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 
@@ -150,6 +157,7 @@ final class Replicas implements AutoCloseable {
       view.leases(0, Integer.MAX_VALUE)
           .forEach(lease -> view.leaseKeys(lease.leaseId(), Integer.MAX_VALUE, Long.MAX_VALUE));
       readDocuments(view);
+      checkAliases(view);
       for (long session : sessions) {
         long last = view.session(session).isPresent() ? references.lastSequence(session) : 0;
         for (long sequence = Math.max(1, last - 50); sequence <= last; sequence++) {
@@ -157,6 +165,28 @@ final class Replicas implements AutoCloseable {
         }
       }
       idempotencyKeys.forEach(id -> view.read(state -> IdempotencyTable.recorded(state, id, 0)));
+    }
+  }
+
+  /** Checks that the alias records, the collections and the engines' lookups agree. */
+  private void checkAliases(StateView view) {
+    var stored = new HashMap<String, Alias>();
+    var _ =
+        view.read(state -> {
+          Alias.load(state, stored);
+          return stored;
+        });
+    var listed = new HashMap<String, String>();
+    var all = view.collections(ListCollections.getDefaultInstance(), SearchIndex.NONE);
+    for (var collection : all.getCollectionsList()) {
+      assertFalse(stored.containsKey(collection.getName()), "a name is also an alias");
+      collection.getAliasesList().forEach(it -> assertNull(listed.put(it, collection.getName())));
+    }
+    assertEquals(listed, Maps.transformValues(stored, Alias::collection));
+    for (Engine engine : List.of(running, reopened, restored)) {
+      for (String name : Sets.union(stored.keySet(), Set.of("a0", "a1", "a2"))) {
+        assertEquals(Optional.ofNullable(stored.get(name)), engine.alias(name), name);
+      }
     }
   }
 

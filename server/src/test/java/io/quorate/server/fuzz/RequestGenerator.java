@@ -32,6 +32,7 @@ final class RequestGenerator {
           "start",
           "end",
           "collection",
+          "alias",
           "name",
           "id",
           "ids",
@@ -106,6 +107,15 @@ final class RequestGenerator {
     }
     var operation = Operation.newBuilder();
     set(operation, pick(kinds), 0);
+    // Like a node, which adds a condition for each alias, but possibly an outdated one.
+    if (operation.hasSetAlias() && chance(0.8)) {
+      String alias = operation.getSetAlias().getAlias();
+      references
+          .collectionOf(alias)
+          .ifPresent(it -> operation.addConditionsBuilder().setAlias(alias).setCollection(it));
+    } else if (chance(0.03)) {
+      set(operation, Operation.getDescriptor().findFieldByName("conditions"), 0);
+    }
     return request.setOperation(operation).build();
   }
 
@@ -125,7 +135,8 @@ final class RequestGenerator {
       FieldDescriptor field = pick(oneof.getFields());
       boolean isStep = builder instanceof Operation.Builder;
       // Most steps of a transaction must be valid, or few transactions would be.
-      while (isStep && field.getName().matches(".*(lease|session|resolve|ollection|compact).*")) {
+      while (isStep
+          && field.getName().matches(".*(lease|session|resolve|ollection|alias|compact).*")) {
         field = pick(oneof.getFields());
       }
       set(builder, field, depth);
@@ -142,12 +153,15 @@ final class RequestGenerator {
   private double probability(FieldDescriptor field, int depth) {
     String type = field.getContainingType().getName();
     String name = field.getName();
+    if (name.equals("conditions")) {
+      return extremes / 10;
+    }
     if (type.equals("Compare") && name.equals("end")) {
       return density;
     }
     boolean usual =
         USUALLY_SET.contains(name)
-            || type.equals("Field")
+            || type.matches("Field|FenceCollection|CopyCondition")
             || (type.startsWith("Lease") && !(type + name).equals("LeaseGrantlease_id"));
     // Recursive messages must end.
     if (depth > 12 && field.isRepeated()) {
@@ -226,6 +240,7 @@ final class RequestGenerator {
       case "sequence" -> sequence(session);
       case "lease_id" -> references.lease(back);
       case "ttl_ms" -> pick(List.of(1000L, 1500L, 60_000L, Limits.LEASE_TTL_MAX_MS));
+      case "fence" -> references.fence;
       case "dimension" -> 2;
       case "epoch" -> references.epoch;
       case "next_change" -> references.nextChange - (chance(0.8) ? 0 : back);
@@ -254,8 +269,9 @@ final class RequestGenerator {
         if (type.equals("Field")) {
           yield chance(0.05) ? pick(OPERATORS) : chance(0.7) ? pick(PATHS) : name("f");
         }
-        yield type.startsWith("Auth") ? pick(References.USERS) : "c" + random.nextInt(3);
+        yield type.startsWith("Auth") ? pick(References.USERS) : collectionName(0.05);
       }
+      case "alias" -> collectionName(0.9);
       case "id", "ids" -> name("d");
       case "user", "role", "roles", "delete_user", "delete_role" -> pick(References.USERS);
       case "idempotency_key" -> name("i");
@@ -263,6 +279,13 @@ final class RequestGenerator {
       case "language" -> "en";
       default -> pick(PATHS);
     };
+  }
+
+  /**
+   * Returns a name that usually belongs to an alias, or one that usually belongs to a collection.
+   */
+  private String collectionName(double ofAlias) {
+    return (chance(ofAlias) ? "a" : "c") + random.nextInt(3);
   }
 
   private ByteString bytes(String field) {

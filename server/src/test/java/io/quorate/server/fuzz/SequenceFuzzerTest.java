@@ -84,7 +84,10 @@ class SequenceFuzzerTest {
     }
     System.out.println(runs + " runs applied " + successes);
     if (runs >= 12) {
-      assertEquals(Operation.getDescriptor().getFields().size(), successes.size(), "kinds applied");
+      assertEquals(
+          Operation.getDescriptor().getOneofs().getFirst().getFields().size(),
+          successes.size(),
+          "kinds applied");
     }
   }
 
@@ -112,7 +115,7 @@ class SequenceFuzzerTest {
       this.leader = replicas.running;
       this.swarm = random.nextLong();
       this.maxResults = pick(4, 64, 4096, 4096);
-      for (FieldDescriptor kind : Operation.getDescriptor().getFields()) {
+      for (FieldDescriptor kind : Operation.getDescriptor().getOneofs().getFirst().getFields()) {
         // Transactions have many more forms than any other operation.
         int weight = pick(0, 1, 1, 4) * (kind.getName().equals("transaction") ? 4 : 1);
         for (int i = 0; i < weight; i++) {
@@ -161,8 +164,8 @@ class SequenceFuzzerTest {
 
     /** Returns the operations that create what the others refer to. */
     private static List<FieldDescriptor> prerequisites() {
-      return Operation.getDescriptor().getFields().stream()
-          .filter(kind -> kind.getName().matches("open_.*|create_.*|.*_grant"))
+      return Operation.getDescriptor().getOneofs().getFirst().getFields().stream()
+          .filter(kind -> kind.getName().matches("open_.*|create_.*|.*_grant|set_alias"))
           .toList();
     }
 

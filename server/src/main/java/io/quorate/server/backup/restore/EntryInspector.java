@@ -126,10 +126,10 @@ record EntryInspector(ArchiveLog.Query query, Consumer<LoggedEntry> consumer)
   }
 
   private static String collectionAction(Change change) {
-    if (change.getCollection().getDropped()) {
-      return "drop";
-    }
     long created = change.getCollection().getCollection().getCreateRevision();
+    if (change.getCollection().getDropped()) {
+      return created == 0 ? "drop-alias" : "drop";
+    }
     return created == change.getRevision() ? "create" : "alter";
   }
 

@@ -19,6 +19,7 @@ import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.RecallEstimate;
+import io.quorate.proto.v1.SetAlias;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.server.api.InRange;
 import io.quorate.server.api.RequestException;
@@ -32,9 +33,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Defines the {@code /v1} endpoints that create, describe, alter and drop collections. */
+/** Defines the {@code /v1} endpoints that manage collections and their aliases. */
 public final class CollectionRoutes {
   static final String PATH = "/v1/collections/{collection}";
+  private static final String ALIAS_PATH = "/v1/aliases/{alias}";
 
   private static final String CANDIDATES =
       "the default number of candidates of a search, at most 10000; 0 lets the server choose";
@@ -132,16 +134,34 @@ public final class CollectionRoutes {
           @Nullable List<String> addIndexes,
       @Nullable List<String> dropIndexes,
       @Nullable Embedder embedder,
+      @JsonPropertyDescription(
+              "confirms that the embedder produces the stored vectors; without it, the model and"
+                  + " the field cannot change while the collection has vectors")
+          @Nullable Boolean sameModel,
       @JsonPropertyDescription(CANDIDATES) @InRange(min = 0, max = Limits.CANDIDATES)
           @Nullable Integer candidates,
       @JsonPropertyDescription(QUANTIZATION) @Nullable Quantization quantization) {}
 
   record Name(String collection) {}
 
+  record AliasName(String alias) {}
+
+  record AliasTarget(
+      String alias,
+      @JsonPropertyDescription("the collection that the alias refers to") String collection) {}
+
+  record AliasWritten(
+      String alias,
+      @JsonPropertyDescription("the alias's previous collection, unless the alias is new")
+          @Nullable String previous,
+      @JsonUnwrapped WriteReceipt receipt) {}
+
   record Page(@JsonPropertyDescription(DocumentFields.PAGE) @Nullable String page) {}
 
   public record CollectionInfo(
-      String name,
+      @JsonPropertyDescription("the collection's own name, also if the request used an alias")
+          String name,
+      List<String> aliases,
       @JsonPropertyDescription("the vector dimension, or 0 if the documents have no vectors")
           long dimension,
       Metric metric,
@@ -160,6 +180,7 @@ public final class CollectionRoutes {
       EmbedderConfig embedder = collection.getEmbedder();
       return new CollectionInfo(
           collection.getName(),
+          collection.getAliasesList(),
           collection.getDimension(),
           Metric.valueOf(collection.getMetric().name()),
           collection.getIndexesList(),
@@ -210,7 +231,29 @@ public final class CollectionRoutes {
                 "changes the indexes, embedder or search settings")
             .write(Alter.class, CollectionWritten.class, CollectionRoutes::alter),
         Route.v1("DELETE", PATH, "dropCollection", "deletes a collection and its documents")
-            .write(Name.class, CollectionWritten.class, CollectionRoutes::drop));
+            .write(Name.class, CollectionWritten.class, CollectionRoutes::drop),
+        Route.v1("PUT", ALIAS_PATH, "setAlias", "creates an alias, or switches it atomically")
+            .write(AliasTarget.class, AliasWritten.class, CollectionRoutes::setAlias),
+        Route.v1("DELETE", ALIAS_PATH, "dropAlias", "drops an alias, and keeps its collection")
+            .write(AliasName.class, AliasWritten.class, CollectionRoutes::dropAlias));
+  }
+
+  private static CompletableFuture<AliasWritten> setAlias(AliasTarget request, ApiCall call) {
+    return write(
+        SetAlias.newBuilder().setAlias(request.alias).setCollection(request.collection), call);
+  }
+
+  private static CompletableFuture<AliasWritten> dropAlias(AliasName request, ApiCall call) {
+    return write(SetAlias.newBuilder().setAlias(request.alias).setDrop(true), call);
+  }
+
+  private static CompletableFuture<AliasWritten> write(SetAlias.Builder set, ApiCall call) {
+    return call.write(Operation.newBuilder().setSetAlias(set))
+        .thenApply(reply ->
+            new AliasWritten(
+                set.getAlias(),
+                emptyToNull(reply.getResult().getCollection().getPrevious()),
+                WriteReceipt.of(reply)));
   }
 
   private static CompletableFuture<CollectionPage> list(Page request, ApiCall call) {
@@ -293,6 +336,7 @@ public final class CollectionRoutes {
     var alter =
         AlterCollection.newBuilder()
             .setName(request.collection)
+            .setSameModel(Boolean.TRUE.equals(request.sameModel))
             .addAllAddIndexes(orEmpty(request.addIndexes))
             .addAllDropIndexes(orEmpty(request.dropIndexes));
     if (request.embedder != null) {

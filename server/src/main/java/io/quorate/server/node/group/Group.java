@@ -1,6 +1,7 @@
 package io.quorate.server.node.group;
 
 import io.quorate.command.Command;
+import io.quorate.document.Alias;
 import io.quorate.proto.internal.v1.HelloReply;
 import io.quorate.proto.internal.v1.HelloRequest;
 import io.quorate.proto.v1.AuthChange;
@@ -280,6 +281,10 @@ public final class Group implements AutoCloseable {
   /** Returns the epoch in which a revision was assigned, or 0 unless that is the latest epoch. */
   public long epochOfRevision(long revision) {
     return core.state.query(engine -> engine.epochOfRevision(revision)).orElse(0L);
+  }
+
+  public Optional<Alias> alias(String name) {
+    return core.state.alias(name);
   }
 
   public EtcdMember etcdMember() {

@@ -215,7 +215,8 @@ final class RequestPipeline {
     var rejector = new WitnessReadRejector(core.replicator);
     ReadApi reads = core.witness ? rejector : reader;
     return new KvApi(
-        new EmbeddingWrites(writes, reads, embedders, this::proposesOrForwardsWrites),
+        new EmbeddingWrites(
+            writes, reads, embedders, this::proposesOrForwardsWrites, core.proposer::entryVersion),
         new EmbeddingReads(reads, embedders),
         core.witness ? rejector : watches);
   }

@@ -1,12 +1,14 @@
 package io.quorate.server.request.embedding;
 
 import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.ListCollections;
 import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
@@ -25,9 +27,20 @@ public record EmbeddingReads(ReadApi reads, Embedders embedders) implements Read
       return reads.read(request, context);
     }
     Deadline deadline = Deadline.ofRequest(request.getOptions().getTimeoutMs());
-    RequestContext limited = context.withDeadline(deadline.orEarlier(context.deadline()));
+    return search(request, context.withDeadline(deadline.orEarlier(context.deadline())));
+  }
+
+  /** Embeds the query again if the collection was redefined before the search ran. */
+  private CompletableFuture<ReadReply> search(ReadRequest request, RequestContext context) {
     return AsyncCalls.callOn(
-        AsyncCalls.VIRTUAL_THREADS, () -> reads.read(embed(request, limited), limited));
+            AsyncCalls.VIRTUAL_THREADS, () -> reads.read(embed(request, context), context))
+        .exceptionallyCompose(failure ->
+            ExceptionCauses.of(failure) instanceof RequestException e
+                    && e.error().getCode() == ErrorCode.PRECONDITION_FAILED
+                    && !request.getSearchDocuments().hasCollectionRevision()
+                    && !context.deadline().isPast()
+                ? search(request, context)
+                : CompletableFuture.failedFuture(failure));
   }
 
   private ReadRequest embed(ReadRequest request, RequestContext context) {
@@ -38,6 +51,9 @@ public record EmbeddingReads(ReadApi reads, Embedders embedders) implements Read
     Collection collection =
         collectionWithEmbedder(reads, search.getCollection(), request.getOptions(), context);
     var embedded = search.toBuilder().clearQuery();
+    if (!search.hasCollectionRevision()) {
+      embedded.setCollectionRevision(collection.getRevision());
+    }
     List<String> texts = List.of(search.getQuery());
     for (float number : embed(embedders, collection, texts, context).getFirst()) {
       embedded.addVector(number);

@@ -2,7 +2,9 @@ package io.quorate.server.request.embedding;
 
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Limits;
+import io.quorate.proto.OperationInfo;
 import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.CollectionCondition;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Field;
@@ -21,10 +23,13 @@ import io.quorate.server.api.WriteApi;
 import io.quorate.server.rpc.AsyncCalls;
 import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 
 /**
@@ -33,9 +38,15 @@ import java.util.stream.Stream;
  *
  * @param acceptsWrites whether this node proposes or forwards writes. If it does not, a write is
  *     passed on unchanged to be rejected, so that the embedder is not called in vain
+ * @param entryVersion the version of log entries that all members support. Conditions need version
+ *     3
  */
 public record EmbeddingWrites(
-    WriteApi delegate, ReadApi reads, Embedders embedders, BooleanSupplier acceptsWrites)
+    WriteApi delegate,
+    ReadApi reads,
+    Embedders embedders,
+    BooleanSupplier acceptsWrites,
+    IntSupplier entryVersion)
     implements WriteApi {
 
   @Override
@@ -109,8 +120,15 @@ public record EmbeddingWrites(
   }
 
   /** Returns a request that changes no data, and that finds the recorded result of a write. */
-  private static WriteRequest.Builder lookup(WriteRequest write) {
+  private WriteRequest.Builder lookup(WriteRequest write) {
     WriteRequest.Builder lookup = write.toBuilder();
+    // The lookup cancels the write, which it must not do if this node has missed a change of an
+    // alias.
+    OperationInfo.steps(write.getOperation()).stream()
+        .filter(step -> step.getPutDocuments().getEmbed() && entryVersion.getAsInt() >= 3)
+        .map(step -> step.getPutDocuments().getCollection())
+        .distinct()
+        .forEach(name -> lookup.getOperationBuilder().addConditionsBuilder().setCollection(name));
     // Without a session, this only looks up the idempotency key, which therefore remains usable.
     lookup
         .getOperationBuilder()
@@ -127,11 +145,13 @@ public record EmbeddingWrites(
   private Operation embed(Operation operation, RequestContext context) {
     Operation.Builder embedded = operation.toBuilder();
     long bytes = operation.getSerializedSize();
+    var conditions = new LinkedHashSet<CollectionCondition>();
     for (PutDocuments.Builder put :
         documentPuts(embedded).filter(PutDocuments.Builder::getEmbed).toList()) {
-      bytes += embed(put.clearEmbed(), Limits.TRANSACTION_BYTES - bytes, context);
+      bytes += embed(put.clearEmbed(), Limits.TRANSACTION_BYTES - bytes, conditions, context);
     }
-    return embedded.build();
+    conditions.removeIf(it -> it.getRevision() == 0 && entryVersion.getAsInt() < 3);
+    return embedded.addAllConditions(conditions).build();
   }
 
   private static Stream<PutDocuments.Builder> documentPuts(Operation.Builder operation) {
@@ -146,8 +166,16 @@ public record EmbeddingWrites(
         .flatMap(EmbeddingWrites::documentPuts);
   }
 
-  /** Adds the missing vectors to the documents, and returns their size in bytes. */
-  private long embed(PutDocuments.Builder put, long maxBytes, RequestContext context) {
+  /**
+   * Adds the missing vectors to the documents, and returns their size in bytes.
+   *
+   * @param conditions receives the condition that the collection still has the same embedder
+   */
+  private long embed(
+      PutDocuments.Builder put,
+      long maxBytes,
+      Set<CollectionCondition> conditions,
+      RequestContext context) {
     List<Document.Builder> documents =
         put.getDocumentsBuilderList().stream()
             .filter(document -> document.getVectorCount() == 0)
@@ -158,6 +186,11 @@ public record EmbeddingWrites(
     Collection collection =
         EmbeddingReads.collectionWithEmbedder(
             reads, put.getCollection(), ReadOptions.getDefaultInstance(), context);
+    conditions.add(
+        CollectionCondition.newBuilder()
+            .setCollection(collection.getName())
+            .setRevision(collection.getRevision())
+            .build());
     long bytes = (long) Float.BYTES * collection.getDimension() * documents.size();
     if (bytes > maxBytes || documents.size() > Limits.DOCUMENTS) {
       throw RequestException.tooLarge(
@@ -186,8 +219,8 @@ public record EmbeddingWrites(
     return text;
   }
 
-  /** Returns the string at a dotted path, or an empty string if there is none. */
-  private static String find(Fields fields, String path) {
+  /** Returns the text to embed at a dotted path, or an empty string if there is none. */
+  public static String find(Fields fields, String path) {
     for (Field field : fields.getFieldsList()) {
       String name = field.getName();
       String text =

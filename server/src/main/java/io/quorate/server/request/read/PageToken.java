@@ -66,8 +66,9 @@ record PageToken(long pin, long generation, String node, long range, Bytes resum
     }
     if (token.range != range.hash() || !range.contains(token.resume)) {
       throw RequestException.invalid(
-          "the page token was issued for another range or another cluster; use the same start, end,"
-              + " order and revision as for the first page");
+          "the page token was issued for another range, collection or cluster; use the same start,"
+              + " end, order and revision as for the first page, or restart the scan if an alias"
+              + " has changed");
     }
     return token;
   }

@@ -2,6 +2,7 @@ package io.quorate.server.request.read;
 
 import io.quorate.command.InvalidCommandException;
 import io.quorate.command.TooLargeException;
+import io.quorate.document.CollectionChangedException;
 import io.quorate.document.NoSuchCollectionException;
 import io.quorate.document.ResultTooLargeException;
 import io.quorate.engine.RevisionUnavailableException;
@@ -60,6 +61,8 @@ final class ReadErrorMapper {
       case TooLargeException _ -> RequestException.tooLarge(message);
       case InvalidCommandException _ -> RequestException.invalid(message);
       case NoSuchCollectionException _ -> RequestException.notFound(message);
+      case CollectionChangedException _ ->
+          RequestException.of(ErrorCode.PRECONDITION_FAILED, Outcome.NOT_APPLIED, message);
       case RevisionUnavailableException e ->
           RequestException.of(e.code(), Outcome.NOT_APPLIED, message);
       case TimeoutException _ ->

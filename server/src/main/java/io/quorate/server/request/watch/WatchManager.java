@@ -163,6 +163,16 @@ public final class WatchManager implements WatchApi, AutoCloseable {
         });
   }
 
+  /** Returns whether a valid request asks for changes that have a revision up to the given one. */
+  public static boolean startsBefore(WatchRequest request, long revision) {
+    return switch (request.getStartCase()) {
+      case START_NOT_SET, SNAPSHOT -> false;
+      case CURSOR -> WatchCursor.decode(request.getCursor()).revision() < revision;
+      case AFTER -> request.getAfter().getRevision() < revision;
+      case START_REVISION -> request.getStartRevision() <= revision;
+    };
+  }
+
   /** Counts a watch toward the limits until the result is run, which may happen more than once. */
   private Runnable count(Caller caller, int keptBytes) {
     // The node's own watches serve the waiters of locks, which have their own limits.

@@ -410,7 +410,7 @@ public final class Proposer implements AutoCloseable {
   }
 
   /** Returns the newest log entry version that all members are known to support. */
-  int entryVersion() {
+  public int entryVersion() {
     return source.entryVersion();
   }
 

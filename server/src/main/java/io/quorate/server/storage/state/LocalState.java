@@ -1,6 +1,7 @@
 package io.quorate.server.storage.state;
 
 import io.quorate.command.TermIndex;
+import io.quorate.document.Alias;
 import io.quorate.document.SearchIndex;
 import io.quorate.engine.Engine;
 import io.quorate.engine.StateView;
@@ -210,6 +211,11 @@ public final class LocalState implements StateAccess {
     } catch (StateReplacedException e) {
       return Optional.empty();
     }
+  }
+
+  /** Returns what an alias refers to, or empty if it does not exist or no engine is open. */
+  public Optional<Alias> alias(String name) {
+    return query(current -> current.alias(name)).flatMap(Function.identity());
   }
 
   /**

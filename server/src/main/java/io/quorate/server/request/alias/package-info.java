@@ -1,0 +1,5 @@
+/** Resolves the aliases of collections in client requests. */
+@NullMarked
+package io.quorate.server.request.alias;
+
+import org.jspecify.annotations.NullMarked;
