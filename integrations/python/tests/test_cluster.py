@@ -360,3 +360,26 @@ def test_nested_names_may_begin_with_a_dollar_sign(client: Client, name: str) ->
     assert [found.id for found in client.query(name, {"a.$gt": 1}, order_by="a.$gt")] == ["x"]
     assert [found.id for found in client.query(name, {"a": {"$gt": 1}})] == ["y"]
     assert [hit.document.id for hit in client.search(name, text="cat")] == ["x"]
+
+
+def test_aliases_and_models(client: Client, name: str, embedder: EmbeddingServer) -> None:
+    first, second = f"{name}-1", f"{name}-2"
+    for collection in first, second:
+        client.create_collection(collection, dimension=embedder.dimension, embedder=embedder.config)
+    assert client.set_alias(name, first) is None
+    client.insert_text(name, "cat")
+    assert len(client.search(name, "cat")) == 1
+
+    renamed = quorate.Embedder(embedder.config.url, "renamed")
+    with pytest.raises(quorate.QuorateError, match="reindex"):
+        client.alter_collection(name, embedder=renamed)
+    info = client.alter_collection(name, embedder=renamed, same_model=True)
+    assert (info.name, info.aliases) == (first, [name])
+
+    with client.watch(collection=name) as watch:
+        assert client.set_alias(name, second) == first
+        with pytest.raises(quorate.CursorExpiredError):
+            watch.poll(WAIT)
+    assert client.search(name, "cat") == []
+    client.drop_alias(name)
+    assert client.get_collection(name) is None

@@ -102,6 +102,7 @@ class DocumentMethods:
         add_indexes: Iterable[str] = (),
         drop_indexes: Iterable[str] = (),
         embedder: Embedder | None = None,
+        same_model: bool = False,
         remove_embedder: bool = False,
         candidates: int | None = None,
         quantization: Literal["auto", "off"] | None = None,
@@ -109,12 +110,15 @@ class DocumentMethods:
         """Changes the given settings, which are described in `create_collection`.
 
         New indexes are built in the background. With `candidates=0`, the server chooses again.
+        While the collection has vectors, an embedder with another model or field is refused, unless
+        `same_model` confirms that it produces the same vectors.
         """
         if embedder and remove_embedder:
             raise ValueError("embedder and remove_embedder cannot be combined")
         body = {
             "add_indexes": strings("add_indexes", add_indexes),
             "drop_indexes": strings("drop_indexes", drop_indexes),
+            "same_model": same_model or None,
             "embedder": {} if remove_embedder else embedder and asdict(embedder),
             "candidates": optional_integer("candidates", candidates, 0, _MAX_CANDIDATES),
             "quantization": quantization,
@@ -140,6 +144,18 @@ class DocumentMethods:
     async def drop_collection(self, name: str) -> WriteResult:
         """Deletes a collection and its documents. Raises `NotFoundError` if it does not exist."""
         return await self._calls.write(_written, "DELETE", _path(name))
+
+    async def set_alias(self, alias: str, collection: str) -> str | None:
+        """Creates an alias, or switches it atomically, and returns its previous collection.
+
+        An alias can replace its collection's name in every read and write of documents.
+        """
+        body = {"collection": string("collection", collection)}
+        return await self._calls.write(_previous, "PUT", _path(alias, "aliases"), body=body)
+
+    async def drop_alias(self, alias: str) -> None:
+        """Drops an alias, and keeps its collection. Raises `NotFoundError` if it does not exist."""
+        await self._calls.write(_previous, "DELETE", _path(alias, "aliases"))
 
     async def insert(self, collection: str, documents: Iterable[Document]) -> WriteResult:
         """Atomically writes up to 1,000 new documents.
@@ -510,12 +526,12 @@ class DocumentMethods:
         return hits
 
 
-def _path(collection: str) -> str:
+def _path(collection: str, kind: str = "collections") -> str:
     collection = string("collection", collection)
     # A proxy that normalizes the path would turn these into a request for something else.
     if collection in ("", ".", "..") or "/" in collection:
         raise ValueError(f"invalid collection name {collection!r}")
-    return f"/v1/collections/{quote(collection)}"
+    return f"/v1/{kind}/{quote(collection)}"
 
 
 def _encode(documents: Iterable[Document]) -> list[Json]:
@@ -534,6 +550,10 @@ def _vectors(wanted: bool) -> Json:
 
 def _filter(filter: Filter | None) -> Json:
     return {} if filter is None else {"filter": json_object("filter", filter)}
+
+
+def _previous(result: Json) -> str | None:
+    return result.get("previous")
 
 
 def _written(result: Json) -> WriteResult:

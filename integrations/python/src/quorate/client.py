@@ -421,6 +421,8 @@ class Client(_Blocking[AsyncClient]):
     get_collection = _blocking(AsyncClient.get_collection)
     list_collections = _blocking(AsyncClient.list_collections)
     drop_collection = _blocking(AsyncClient.drop_collection)
+    set_alias = _blocking(AsyncClient.set_alias)
+    drop_alias = _blocking(AsyncClient.drop_alias)
     insert = _blocking(AsyncClient.insert)
     upsert = _blocking(AsyncClient.upsert)
     upsert_all = _blocking(AsyncClient.upsert_all)

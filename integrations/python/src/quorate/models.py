@@ -182,6 +182,8 @@ class CollectionInfo:
     """The definition of a collection, and its number of documents."""
 
     name: str
+    """The collection's own name, also if it was requested through an alias."""
+    aliases: Sequence[str]
     dimension: int
     metric: str
     indexes: Sequence[str]
@@ -200,6 +202,7 @@ class CollectionInfo:
         recall = fields.get("recall")
         return cls(
             fields["name"],
+            fields.get("aliases", []),
             fields.get("dimension", 0),
             fields.get("metric", "cosine"),
             fields.get("indexes", []),
