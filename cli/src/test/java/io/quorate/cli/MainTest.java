@@ -50,7 +50,7 @@ class MainTest {
   void theNumberOfCommandsIsLimited() {
     var root = commands().findFirst().orElseThrow().getCommandSpec().root();
     assertTrue(root.subcommands().size() <= 32, root.subcommands().keySet()::toString);
-    assertTrue(commands().count() <= 105, () -> commands().count() + " commands");
+    assertTrue(commands().count() <= 107, () -> commands().count() + " commands");
     for (var command : all(root.commandLine()).map(CommandLine::getCommandSpec).toList()) {
       assertEquals(List.of(), List.of(command.aliases()), command::qualifiedName);
       assertFalse(command.usageMessage().hidden(), command::qualifiedName);

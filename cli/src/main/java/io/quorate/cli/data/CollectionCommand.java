@@ -10,12 +10,16 @@ import io.quorate.client.CollectionChanges;
 import io.quorate.client.CollectionInfo;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
+import io.quorate.client.DocumentCollection;
 import io.quorate.client.EmbedderConfig;
 import io.quorate.client.Quantization;
 import io.quorate.client.QuorateClient;
 import io.quorate.command.Limits;
+import io.quorate.document.DocumentTable;
 import io.quorate.harness.text.Table;
+import io.quorate.json.Json;
 import io.quorate.server.api.InRange;
+import io.quorate.server.security.EmbedderUrls;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,13 +46,17 @@ import picocli.CommandLine.Parameters;
       CollectionCommand.CollectionListCommand.class,
       CollectionCommand.CollectionDescribeCommand.class,
       CollectionRecallCommand.class,
+      CollectionCommand.CollectionAliasCommand.class,
+      CollectionReindexCommand.class,
       CollectionCommand.CollectionDropCommand.class
     })
 public final class CollectionCommand extends CommandGroup {
 
   @Command(
       name = "create",
-      description = "Creates a collection.",
+      description =
+          "Creates a collection. By default, it has no vectors, the metric is cosine, and full-text"
+              + " search is language-neutral.",
       footer = {
         "",
         "Examples:",
@@ -65,57 +73,17 @@ public final class CollectionCommand extends CommandGroup {
     private String name = "";
 
     @Option(
-        names = "--dimension",
-        paramLabel = "D",
-        description = "Number of vector dimensions, 1 to 4096 (default: no vectors).")
-    @InRange(min = 0, max = Limits.DIMENSION)
-    private int dimension;
-
-    @Option(
-        names = "--metric",
-        paramLabel = "cosine|dot|euclidean",
-        description = "Distance metric for vector search (default: cosine).")
-    private DistanceMetric metric = DistanceMetric.COSINE;
-
-    @Option(
-        names = "--index",
-        paramLabel = "FIELD",
-        description = "Metadata field to index for faster filtering. May be repeated.")
-    private List<String> indexes = new ArrayList<>();
-
-    @Option(
-        names = "--text-field",
-        paramLabel = "FIELD",
-        description = "Metadata field to index for full-text search. May be repeated.")
-    private List<String> texts = new ArrayList<>();
-
-    @Option(
-        names = "--language",
-        paramLabel = "NAME",
-        description =
-            "Language of the text fields, such as english, for stemming and stop words (default:"
-                + " language-neutral).")
-    private String language = "";
-
-    @Option(
         names = "--if-not-exists",
         description = "Succeeds if the collection already exists with these options.")
     private boolean ifNotExists;
 
-    @Mixin private SearchSettings search = new SearchSettings();
-    @Mixin private EmbedderOptions embedder = new EmbedderOptions();
+    @Mixin private Definition definition = new Definition();
 
     @Override
     protected int run(QuorateClient client) {
       var collection = client.collection(name);
-      var options =
-          CollectionOptions.vectors(dimension, metric)
-              .withIndexes(indexes.toArray(String[]::new))
-              .withTextFields(texts.toArray(String[]::new))
-              .withLanguage(language)
-              .withCandidates(search.candidates().orElse(0))
-              .withQuantization(search.quantization().orElse(Quantization.AUTO));
-      options = embedder.get().map(options::withEmbedder).orElse(options);
+      var options = definition.applyTo(CollectionOptions.documents());
+
       print(
           output(), ifNotExists ? collection.createIfAbsent(options) : collection.create(options));
       return ExitCode.OK;
@@ -155,6 +123,13 @@ public final class CollectionCommand extends CommandGroup {
     @Mixin private SearchSettings search = new SearchSettings();
     @Mixin private EmbedderOptions embedder = new EmbedderOptions();
 
+    @Option(
+        names = "--same-model",
+        description =
+            "Confirms that the new embedder produces the stored vectors, for example because its"
+                + " model was only renamed. To change the model, use `collection reindex`.")
+    private boolean sameModel;
+
     @Option(names = "--remove-embedder", description = "Removes the embedder.")
     private boolean removeEmbedder;
 
@@ -163,18 +138,26 @@ public final class CollectionCommand extends CommandGroup {
 
     @Override
     protected int run(QuorateClient client) throws InterruptedException {
-      if (removeEmbedder && embedder.get().isPresent()) {
+      if (removeEmbedder && embedder.isSet()) {
         throw usage("--embedder and --remove-embedder are mutually exclusive");
       }
+      if (sameModel && !embedder.isSet()) {
+        throw usage("--same-model needs --embedder, --model or --embed-field");
+      }
+      var collection = client.collection(name);
       var changes =
           CollectionChanges.NONE
               .withAddedIndexes(add.toArray(String[]::new))
               .withDroppedIndexes(drop.toArray(String[]::new));
       if (removeEmbedder) {
-        if (embedder.get().isPresent()) throw usage("the embedder cannot be both set and removed");
+
         changes = changes.withoutEmbedder();
       }
-      changes = embedder.get().map(changes::withEmbedder).orElse(changes);
+      if (embedder.isSet()) {
+        var current = describe(collection).options().embedder();
+        changes = changes.withEmbedder(requireVisible(embedder.applyTo(current).orElseThrow()));
+        changes = sameModel ? changes.withSameModel() : changes;
+      }
       changes = search.quantization().map(changes::withQuantization).orElse(changes);
       if (search.candidates().isPresent()) {
         changes = changes.withCandidates(search.candidates().getAsInt());
@@ -184,7 +167,6 @@ public final class CollectionCommand extends CommandGroup {
             "specify --add-index, --drop-index, --candidates, --quantization, --embedder or"
                 + " --remove-embedder");
       }
-      var collection = client.collection(name);
       var altered = collection.alter(changes);
       while (wait && !Collections.disjoint(add, altered.buildingIndexes())) {
         Thread.sleep(POLL_INTERVAL);
@@ -209,7 +191,9 @@ public final class CollectionCommand extends CommandGroup {
       if (output().json()) {
         output().response(Map.of("collections", all.stream().map(ApiRecords::collection).toList()));
       } else {
-        var table = new Table("COLLECTION", "DOCUMENTS", "DIMENSION", "METRIC", "INDEXES", "TEXT");
+        var table =
+            new Table(
+                "COLLECTION", "DOCUMENTS", "DIMENSION", "METRIC", "INDEXES", "TEXT", "ALIASES");
         all.forEach(info ->
             table.row(
                 info.name(),
@@ -217,7 +201,8 @@ public final class CollectionCommand extends CommandGroup {
                 info.options().dimension() == 0 ? "-" : info.options().dimension(),
                 info.options().dimension() == 0 ? "-" : metric(info),
                 indexes(info),
-                String.join(", ", info.options().textFields())));
+                String.join(", ", info.options().textFields()),
+                String.join(", ", info.aliases())));
         output().text(table.toString());
       }
       return ExitCode.OK;
@@ -235,11 +220,7 @@ public final class CollectionCommand extends CommandGroup {
 
     @Override
     protected int run(QuorateClient client) {
-      var found = client.collection(name).describe();
-      print(
-          output(),
-          found.orElseThrow(
-              () -> CommandFailure.notFound("collection " + name + " does not exist")));
+      print(output(), describe(client.collection(name)));
       return ExitCode.OK;
     }
   }
@@ -257,7 +238,9 @@ public final class CollectionCommand extends CommandGroup {
 
     @Override
     protected int run(QuorateClient client) throws IOException {
-      var documents = client.collection(name).describe().map(CollectionInfo::documents).orElse(0L);
+      // The cluster refuses to drop a collection that has an alias, so there is nothing to confirm.
+      var found = client.collection(name).describe().filter(info -> info.aliases().isEmpty());
+      var documents = found.map(CollectionInfo::documents).orElse(0L);
       if (documents > 0 && !yes) {
         ConfirmationPrompt.require(
             terminal(), "This deletes " + PluralFormatter.of(documents, "document") + ".");
@@ -267,6 +250,81 @@ public final class CollectionCommand extends CommandGroup {
       else output().line(name + " dropped, " + PluralFormatter.of(dropped.documents(), "document"));
       return ExitCode.OK;
     }
+  }
+
+  @Command(
+      name = "alias",
+      description = {
+        "Creates an alias of a collection, switches it atomically, or drops it.",
+        "An alias can replace its collection's name in every read and write of documents."
+      },
+      footer = {
+        "",
+        "Examples:",
+        "  quorate collection alias notes notes-v1",
+        "  quorate collection alias notes --drop"
+      })
+  static final class CollectionAliasCommand extends ClientCommand {
+    @Parameters(index = "0", paramLabel = "ALIAS", description = "Name of the alias.")
+    private String alias = "";
+
+    @Parameters(
+        index = "1",
+        arity = "0..1",
+        paramLabel = "COLLECTION",
+        description = "Collection that the alias refers to.")
+    private @Nullable String collection;
+
+    @Option(names = "--drop", description = "Drops the alias, and keeps its collection.")
+    private boolean drop;
+
+    @Override
+    protected int run(QuorateClient client) {
+      if (drop == (collection != null)) throw usage("specify either COLLECTION or --drop");
+      var previous =
+          collection == null
+              ? Optional.of(client.dropAlias(alias))
+              : client.setAlias(alias, collection);
+      if (output().json()) {
+        output().document(Json.fields().add("alias", alias).add("previous", previous.orElse(null)));
+      } else {
+        output()
+            .line(
+                "alias "
+                    + alias
+                    + (drop ? " dropped" : " refers to " + collection)
+                    + previous
+                        .filter(it -> !it.equals(collection))
+                        .map(" (was %s)"::formatted)
+                        .orElse(""));
+      }
+      return ExitCode.OK;
+    }
+  }
+
+  static CollectionInfo describe(DocumentCollection collection) {
+    return collection
+        .describe()
+        .orElseThrow(
+            () -> CommandFailure.notFound("collection " + collection.name() + " does not exist"));
+  }
+
+  static boolean isSameModel(EmbedderConfig one, EmbedderConfig other) {
+    // Two hidden URLs may differ.
+    return DocumentTable.isSameModel(ApiRecords.encode(one), ApiRecords.encode(other))
+        && !(one.model().isEmpty() && one.url().equals(EmbedderUrls.HIDDEN));
+  }
+
+  /** Rejects an embedder whose URL was copied from a description that hides it. */
+  static EmbedderConfig requireVisible(EmbedderConfig embedder) {
+    if (embedder.url().equals(EmbedderUrls.HIDDEN)) {
+      throw CommandFailure.of(
+          ExitCode.FAILED,
+          "PERMISSION_DENIED",
+          "only a cluster administrator can set an embedder; ask one to create or alter the"
+              + " collection");
+    }
+    return embedder;
   }
 
   private static String metric(CollectionInfo collection) {
@@ -309,6 +367,9 @@ public final class CollectionCommand extends CommandGroup {
                             String.join(", ", options.textFields()),
                             options.language().map(language -> language + ", ").orElse(""),
                             collection.analyzer())));
+    if (!collection.aliases().isEmpty()) {
+      output.line("aliases: " + String.join(", ", collection.aliases()));
+    }
     options
         .embedder()
         .ifPresent(embedder ->
@@ -336,6 +397,61 @@ public final class CollectionCommand extends CommandGroup {
                         : ", complete in about %,d s"
                             .formatted(1 + index.remaining().toSeconds())));
       }
+    }
+  }
+
+  /** The options that define a collection. */
+  static final class Definition {
+    @Option(
+        names = "--dimension",
+        paramLabel = "D",
+        description = "Number of vector dimensions, 1 to 4096, or 0 for none.")
+    @InRange(min = 0, max = Limits.DIMENSION)
+    private @Nullable Integer dimension;
+
+    @Option(
+        names = "--metric",
+        paramLabel = "cosine|dot|euclidean",
+        description = "Distance metric for vector search.")
+    private @Nullable DistanceMetric metric;
+
+    @Option(
+        names = "--index",
+        paramLabel = "FIELD",
+        description = "Metadata field to index for faster filtering. May be repeated.")
+    private List<String> indexes = new ArrayList<>();
+
+    @Option(
+        names = "--text-field",
+        paramLabel = "FIELD",
+        description = "Metadata field to index for full-text search. May be repeated.")
+    private List<String> texts = new ArrayList<>();
+
+    @Option(
+        names = "--language",
+        paramLabel = "NAME",
+        description =
+            "Language of the text fields, such as english, for stemming and stop words, or '' for"
+                + " none.")
+    private @Nullable String language;
+
+    @Mixin private SearchSettings search = new SearchSettings();
+    @Mixin private EmbedderOptions embedder = new EmbedderOptions();
+
+    /** Returns the given options, with the defaults in place of the others. */
+    CollectionOptions applyTo(CollectionOptions defaults) {
+      int size = Objects.requireNonNullElse(dimension, defaults.dimension());
+      var forVectors = size == 0 ? CollectionOptions.documents() : defaults;
+      var options =
+          CollectionOptions.vectors(size, Objects.requireNonNullElse(metric, defaults.metric()))
+              .withIndexes(
+                  (indexes.isEmpty() ? defaults.indexes() : indexes).toArray(String[]::new))
+              .withTextFields(
+                  (texts.isEmpty() ? defaults.textFields() : texts).toArray(String[]::new))
+              .withLanguage(Objects.requireNonNullElse(language, defaults.language().orElse("")))
+              .withCandidates(search.candidates().orElse(forVectors.candidates()))
+              .withQuantization(search.quantization().orElse(forVectors.quantization()));
+      return embedder.applyTo(forVectors.embedder()).map(options::withEmbedder).orElse(options);
     }
   }
 
@@ -389,16 +505,22 @@ public final class CollectionCommand extends CommandGroup {
         description = "Metadata field that contains the text to embed (default: text).")
     private @Nullable String field;
 
-    Optional<EmbedderConfig> get() {
-      if (url != null) {
-        return Optional.of(
-            EmbedderConfig.of(url, Objects.requireNonNullElse(model, ""))
-                .withField(Objects.requireNonNullElse(field, "text")));
-      }
-      if (model != null || field != null) {
+    boolean isSet() {
+      return url != null || model != null || field != null;
+    }
+
+    /** Returns the given options, with those of an existing embedder in place of the others. */
+    Optional<EmbedderConfig> applyTo(Optional<EmbedderConfig> existing) {
+      if (!isSet()) return existing;
+      if (url == null && existing.isEmpty()) {
         throw CommandFailure.usage("--model and --embed-field need --embedder");
       }
-      return Optional.empty();
+      var defaults = existing.orElseGet(() -> EmbedderConfig.of(Objects.requireNonNull(url), ""));
+      return Optional.of(
+          EmbedderConfig.of(
+                  Objects.requireNonNullElse(url, defaults.url()),
+                  Objects.requireNonNullElse(model, defaults.model()))
+              .withField(Objects.requireNonNullElse(field, defaults.field())));
     }
   }
 }

@@ -151,7 +151,7 @@ final class RollbackReplayCommand extends RollbackSubcommand {
     if (collections > 0) {
       output()
           .line(
-              "Replay does not repeat the creation or removal of %s. If `quorate rollback list` shows a FILE, it contains the logged operations."
+              "Replay does not repeat changes to the definition or the aliases of %s. If `quorate rollback list` shows a FILE, it contains the logged operations."
                   .formatted(PluralFormatter.of(collections, "collection")));
     }
   }
