@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.dataformat.csv.CsvFactory;
 import com.fasterxml.jackson.dataformat.csv.CsvParser;
 import com.fasterxml.jackson.dataformat.csv.CsvSchema;
+import com.google.common.base.CharMatcher;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.data.DocImportOptions.Quoting;
 import io.quorate.json.Json;
@@ -13,12 +14,14 @@ import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +32,9 @@ import org.jspecify.annotations.Nullable;
 final class CsvDocumentReader implements DocumentSource {
   private static final Set<String> NAN = Set.of("NaN", "nan", "NA");
   private static final Pattern COMPONENT_SEPARATOR = Pattern.compile("\\s*,\\s*|\\s+");
+
+  /** The line with which a file tells Excel its separator. */
+  private static final Pattern DECLARATION = Pattern.compile("(?i)\"?sep=([\\t -!#-~])\"?\\R");
 
   private record Row(long line, List<String> cells) {}
 
@@ -44,12 +50,15 @@ final class CsvDocumentReader implements DocumentSource {
 
   private long line = 1;
 
+  /** The number of lines that the parser has not seen. */
+  private long skippedLines;
+
   CsvDocumentReader(String name, BufferedReader in, Format format, DocImportOptions options)
       throws IOException {
     this.name = name;
     this.options = options;
     parser = new CsvFactory().createParser(in);
-    var separator = format == Format.TSV ? '\t' : separator(in);
+    var separator = separator(in, format);
     var schema = CsvSchema.emptySchema().withColumnSeparator(separator);
     parser.setSchema(options.quoting == Quoting.NONE ? schema.withoutQuoteChar() : schema);
     // TSV is often written without quoting, so a cell that starts with a quote could merge rows.
@@ -68,15 +77,42 @@ final class CsvDocumentReader implements DocumentSource {
     inferTypes();
   }
 
-  private char separator(BufferedReader in) throws IOException {
+  /** Returns the separator, and skips the line that declares it, if there is one. */
+  private char separator(BufferedReader in, Format format) throws IOException {
+    var start = new StringBuilder();
     try {
-      for (var each : List.of(',', ';', '\t')) {
-        if (FileEncodings.peek(in, next -> next == each || next == '\n') == each) return each;
-      }
-      return ',';
+      var _ =
+          FileEncodings.peek(
+              in,
+              next ->
+                  next < 0
+                      || (next == '\n' && start.indexOf("\n") >= 0)
+                      || start.append((char) next).isEmpty());
     } catch (CharacterCodingException e) {
       throw notUtf8();
     }
+    var declared = DECLARATION.matcher(start);
+    var isDeclared = declared.lookingAt();
+    if (isDeclared) {
+      in.readLine();
+      skippedLines = 1;
+    }
+    if (options.separator != null) return options.separator;
+    if (isDeclared) return declared.group(1).charAt(0);
+    if (format == Format.TSV) return '\t';
+    var lines = (start.toString().replaceAll("\"[^\"]*\"", "") + "\n").split("\n", -1);
+    // The first of equal candidates wins, and a comma is the most likely to be part of a name.
+    return Stream.of('\t', ';', ',')
+        .filter(each -> count(lines[0], each) > 0)
+        .max(
+            Comparator.<Character, Boolean>comparing(
+                    each -> count(lines[0], each) == count(lines[1], each))
+                .thenComparingInt(each -> count(lines[0], each)))
+        .orElse(count(lines[0], '|') > 0 ? '|' : ',');
+  }
+
+  private static int count(String line, char separator) {
+    return CharMatcher.is(separator).countIn(line);
   }
 
   private void inferTypes() throws IOException {
@@ -118,7 +154,10 @@ final class CsvDocumentReader implements DocumentSource {
     var row = sample.isEmpty() ? readRow() : sample.remove();
     if (row == null) return Optional.empty();
     line = row.line();
-    var cells = row.cells();
+    return Optional.of(Item.convert(row.cells(), () -> toItem(row.cells())));
+  }
+
+  private Item toItem(List<String> cells) {
     if (cells.size() != columns.size()) {
       throw invalid(
           "expected %d cells, as in the header; found %d".formatted(columns.size(), cells.size()));
@@ -129,7 +168,7 @@ final class CsvDocumentReader implements DocumentSource {
       if (!options.excluded.contains(column)) fields.put(column, value(column, cells.get(i)));
     }
     var hasId = fields.containsKey(options.idColumn());
-    return Optional.of(RowMapper.toItem(position(), fields, hasId, options));
+    return RowMapper.toItem(position(), fields, hasId, options);
   }
 
   private @Nullable Object value(String column, String cell) {
@@ -169,11 +208,11 @@ final class CsvDocumentReader implements DocumentSource {
     return true;
   }
 
-  /** Returns the next row that is not an empty line, or null at the end of the input. */
+  /** Returns the next row that has a cell with content, or null at the end of the input. */
   private @Nullable Row readRow() throws IOException {
     try {
       while (parser.nextToken() != null) {
-        line = parser.currentLocation().getLineNr();
+        line = skippedLines + parser.currentLocation().getLineNr();
         var cells = new ArrayList<String>();
         while (parser.nextToken() == JsonToken.VALUE_STRING) cells.add(parser.getText());
         if (!allowsLineBreaks
@@ -182,7 +221,7 @@ final class CsvDocumentReader implements DocumentSource {
               "a quoted cell spans several lines; use --quoting double if that is intended, or"
                   + " --quoting none if quotes are ordinary text");
         }
-        if (!cells.equals(List.of(""))) return new Row(line, cells);
+        if (!cells.stream().allMatch(String::isEmpty)) return new Row(line, cells);
       }
       return null;
     } catch (JsonProcessingException e) {

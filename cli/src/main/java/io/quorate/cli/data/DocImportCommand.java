@@ -8,14 +8,17 @@ import io.quorate.cli.output.PluralFormatter;
 import io.quorate.cli.output.ProgressBar;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.client.CollectionInfo;
+import io.quorate.client.CollectionOptions;
 import io.quorate.client.DocumentCollection;
 import io.quorate.client.QuorateClient;
 import io.quorate.json.Json;
 import io.quorate.server.api.InRange;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -40,6 +43,7 @@ import picocli.CommandLine.Parameters;
       "  quorate doc import articles articles.parquet --id-column url --vector-column embedding",
       "  quorate doc import articles shards/ --id-prefix train- --exclude-column image",
       "  quorate doc import shops shops.csv.gz --string-column zip",
+      "  quorate doc import posts posts.jsonl --reject-file rejected.jsonl",
       "  quorate doc import images train-images-idx3-ubyte"
     })
 final class DocImportCommand extends ClientCommand {
@@ -76,12 +80,19 @@ final class DocImportCommand extends ClientCommand {
       names = "--skip",
       paramLabel = "N",
       description = "Skips the first N documents, to resume an earlier import.")
-  private long skip;
+  private @Nullable Long resumeAt;
 
   @Option(
       names = "--overwrite",
       description = "Lets documents with generated IDs replace existing documents.")
   private boolean overwrite;
+
+  @Option(
+      names = "--reject-file",
+      paramLabel = "FILE",
+      description =
+          "Skips invalid rows instead of stopping, and lists them in FILE with the reasons.")
+  private @Nullable Path rejectFile;
 
   @Mixin private DocImportOptions options = new DocImportOptions();
   @Mixin private WriteOptions write = new WriteOptions();
@@ -96,6 +107,7 @@ final class DocImportCommand extends ClientCommand {
   protected int run(QuorateClient client) throws IOException {
     var startedAt = System.nanoTime();
     var inputs = inputs();
+    long skip = Objects.requireNonNullElse(resumeAt, 0L);
     var timeout = root().timeout().compareTo(MIN_TIMEOUT) < 0 ? MIN_TIMEOUT : root().timeout();
     var target =
         client.collection(collection).withWriteConcern(write.importConcern()).withTimeout(timeout);
@@ -107,9 +119,12 @@ final class DocImportCommand extends ClientCommand {
                 .filter(it -> it.dimension() > 0 && it.embedder().isEmpty())
                 .isPresent();
     var bar = new ProgressBar();
-    try (var input = new DocumentFiles(inputs, terminal().in(), options, needsVectors)) {
+    try (var input = new DocumentFiles(inputs, terminal().in(), options, needsVectors);
+        var rejects =
+            rejectFile == null ? null : new RejectFile(rejectFile, resumeAt != null, inputs)) {
       input.checkColumnsOfPipe();
       var schema = existing.orElseGet(() -> create(target, input)).options();
+      if (restoresVectors(input)) checkModel(input, schema);
       var source = new ValidatingDocumentSource(input, schema, options);
       var embeds =
           schema.embedder().isPresent() && !options.allowMissingVectors && !restoresVectors(input);
@@ -117,11 +132,21 @@ final class DocImportCommand extends ClientCommand {
       long imported;
       try (var progress =
           new ProgressLine(terminal(), count -> bar.text(input.fractionRead()) + summary(count))) {
-        importer = new DocumentImporter(target, window, overwrite, embeds, progress::show);
+        importer = new DocumentImporter(target, window, overwrite, embeds, rejects, progress::show);
         imported = importer.run(source, skip);
       }
       var seconds = (System.nanoTime() - startedAt) / 1e9;
-      report(imported, importer, source.withoutVector(), embeds, seconds);
+      var rejected = rejects == null ? 0 : rejects.count();
+      if (skip == 0 && imported == 0 && rejected > 0) {
+        throw CommandFailure.usage("no row is valid; " + rejectFile + " has the reasons");
+      }
+      report(
+          imported,
+          rejected,
+          importer,
+          Math.min(imported, source.withoutVector()),
+          embeds,
+          seconds);
     }
     return ExitCode.OK;
   }
@@ -130,6 +155,24 @@ final class DocImportCommand extends ClientCommand {
   private boolean restoresVectors(DocumentSource input) {
     return input.header().filter(header -> header.dimension() > 0).isPresent()
         && !options.excluded.contains(options.vectorColumn());
+  }
+
+  private void checkModel(DocumentSource input, CollectionOptions schema) {
+    var exported = input.header().flatMap(header -> header.toOptions().embedder()).orElse(null);
+    var embedder = schema.embedder().orElse(null);
+    if (exported != null
+        && embedder != null
+        && !CollectionCommand.isSameModel(exported, embedder)) {
+
+      throw CommandFailure.refused(
+          "the export's vectors are from model \"%s\" and field %s, but collection %s embeds field %s with \"%s\"; pass --exclude-column vector to embed the documents again, or remove the first line if the vectors are the same"
+              .formatted(
+                  exported.model(),
+                  exported.field(),
+                  collection,
+                  embedder.field(),
+                  embedder.model()));
+    }
   }
 
   private List<DocumentFiles.Input> inputs() throws IOException {
@@ -145,6 +188,9 @@ final class DocImportCommand extends ClientCommand {
       }
       if (options.quoting != null && !isCsv) {
         throw usage("--quoting applies only to CSV and TSV, not to " + input.name());
+      }
+      if (options.separator != null && !isCsv) {
+        throw usage("--separator applies only to CSV and TSV, not to " + input.name());
       }
       var hasColumns = isCsv || input.format() == Format.JSONL || input.format() == Format.PARQUET;
       if (!options.namedColumns().isEmpty() && !hasColumns) {
@@ -175,6 +221,7 @@ final class DocImportCommand extends ClientCommand {
 
   private void report(
       long imported,
+      long rejected,
       DocumentImporter importer,
       long withoutVector,
       boolean embeds,
@@ -186,6 +233,7 @@ final class DocImportCommand extends ClientCommand {
               Json.fields()
                   .add("documents", imported)
                   .add("replaced", replaced)
+                  .add("rejected", rejected)
                   .add("embedded", embeds ? withoutVector : 0)
                   .add("without_vector", embeds ? 0 : withoutVector)
                   .add("generated_ids", importer.generatedIds())
@@ -199,11 +247,21 @@ final class DocImportCommand extends ClientCommand {
             "%s%s in %.1f s: %,.0f documents/s"
                 .formatted(
                     summary(imported), counts, seconds, imported / Math.max(seconds, 0.001)));
+    if (rejected > 0) {
+      output()
+          .note(
+              "skipped %s; see %s"
+                  .formatted(PluralFormatter.of(rejected, "invalid row"), rejectFile));
+    }
     if (importer.generatedIds()) {
       output()
           .note(
               "the input has no IDs, so the documents were numbered from %s%d to %s%d"
-                  .formatted(options.idPrefix, skip, options.idPrefix, skip + imported - 1));
+                  .formatted(
+                      options.idPrefix,
+                      Objects.requireNonNullElse(resumeAt, 0L),
+                      options.idPrefix,
+                      importer.rows() - 1));
     }
     if (withoutVector > 0) {
       var vector =

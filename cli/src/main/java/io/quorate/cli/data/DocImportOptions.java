@@ -5,10 +5,22 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
 
 /** The options of {@code doc import} that control how input is turned into documents. */
 final class DocImportOptions {
+  static final class Separator implements ITypeConverter<Character> {
+    @Override
+    public Character convert(String text) {
+      if (text.equals("tab") || text.equals("\\t")) return '\t';
+      if (text.matches("[^\"\\r\\n]") && text.length() == 1) return text.charAt(0);
+      throw new TypeConversionException(
+          "expected `tab`, or one character other than a double quote or a line break");
+    }
+  }
+
   enum Quoting {
     DOUBLE,
     NONE
@@ -46,6 +58,15 @@ final class DocImportOptions {
           "Whether double quotes enclose CSV and TSV cells, or are ordinary text (default: double,"
               + " but a tab-separated cell must not span lines).")
   @Nullable Quoting quoting;
+
+  @Option(
+      names = "--separator",
+      converter = Separator.class,
+      paramLabel = "CHAR",
+      description =
+          "The character between CSV cells, or `tab` (default: the one in a first line `sep=CHAR`,"
+              + " or else detected from the header).")
+  @Nullable Character separator;
 
   @Option(
       names = "--id-prefix",

@@ -205,17 +205,17 @@ final class DocumentFiles implements DocumentSource {
   }
 
   private Item assignId(Item item) {
+    var row = number++;
+    if (item.problem() != null) return item;
     if (hasIds != null && hasIds != item.hasId()) {
       throw CommandFailure.usage(
           position() + ": only some of the files have IDs; import the others separately");
     }
     hasIds = item.hasId();
-    var read = item.document();
-    var id = options.idPrefix + (item.hasId() ? read.id() : Long.toString(number));
-    number++;
-    return id.equals(read.id())
-        ? item
-        : new Item(Document.of(id, read.vector(), read.metadata()), item.hasId());
+    return item.map(read -> {
+      var id = options.idPrefix + (item.hasId() ? read.id() : Long.toString(row));
+      return id.equals(read.id()) ? read : Document.of(id, read.vector(), read.metadata());
+    });
   }
 
   @Override

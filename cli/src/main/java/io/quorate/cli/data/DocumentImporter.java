@@ -43,9 +43,17 @@ final class DocumentImporter {
   /** Small enough for a slow embedder to serve all batches in flight within its timeout. */
   private static final int EMBEDDING_BATCH_SIZE = 32;
 
+  /**
+   * Where a document comes from.
+   *
+   * @param row the number of rows before it in the entire input
+   * @param content see {@link DocumentSource.Item#content}
+   */
+  private record Origin(long row, String position, @Nullable Object content) {}
+
   private record PendingWrite(
       Map<String, Document> documents,
-      List<String> positions,
+      List<Origin> origins,
       CompletableFuture<WriteDocumentsResult> written) {}
 
   private final DocumentCollection target;
@@ -53,19 +61,32 @@ final class DocumentImporter {
   private final SendWindow pace = new SendWindow();
   private final boolean overwrite;
   private final boolean embeds;
+  private final @Nullable RejectFile rejects;
   private final LongConsumer progress;
   private final ArrayDeque<PendingWrite> inFlight = new ArrayDeque<>();
   private Map<String, Document> batch = new LinkedHashMap<>();
-  private List<String> positions = new ArrayList<>();
+  private List<Origin> origins = new ArrayList<>();
   private long batchBytes;
   private boolean generatedIds;
-  private long skipped;
+
+  /** The number of rows that have been read or skipped. */
+  private long rows;
+
+  /** The row at which a failed import must resume. */
+  private long resumeAt;
+
   private long imported;
   private long replaced;
   private boolean writeFailed;
 
   /** Whether a part of a batch may have been written, which {@link #imported} does not count. */
   private boolean partlyWritten;
+
+  /** The number of documents that may have been written, although that was not confirmed. */
+  private long uncertain;
+
+  /** The number of documents after {@link #resumeAt} that were written. */
+  private long writtenAhead;
 
   /** False if the collection was dropped, or if the first batch conflicts with other data. */
   private boolean resumable = true;
@@ -76,6 +97,7 @@ final class DocumentImporter {
    * @param window the maximum number of batches in flight
    * @param overwrite whether documents with generated IDs may replace existing documents
    * @param embeds whether the collection's embedder computes missing vectors
+   * @param rejects receives the invalid rows; if it is null, the first one ends the import
    * @param progress receives the number of documents written so far
    */
   DocumentImporter(
@@ -83,12 +105,19 @@ final class DocumentImporter {
       int window,
       boolean overwrite,
       boolean embeds,
+      @Nullable RejectFile rejects,
       LongConsumer progress) {
+    this.rejects = rejects;
     this.target = embeds ? target.withServerEmbedding() : target;
     this.embeds = embeds;
     this.window = window;
     this.overwrite = overwrite;
     this.progress = progress;
+  }
+
+  /** Returns the number of rows that were read or skipped. */
+  long rows() {
+    return rows;
   }
 
   boolean generatedIds() {
@@ -110,25 +139,59 @@ final class DocumentImporter {
    * @throws CommandFailure if reading or writing fails; it says how to resume
    */
   long run(DocumentSource source, long skip) throws IOException {
-    while (skipped < skip && source.skip()) skipped++;
+    while (rows < skip && source.skip()) rows++;
+    resumeAt = rows;
     try {
       writeAll(source);
       return imported;
     } catch (CommandFailure e) {
       if (!resumable) throw e;
+      inFlight.forEach(this::countAfterFailure);
       throw e.withContext(
           "",
-          "%s written; use --skip %d to resume."
-              .formatted(PluralFormatter.of(imported, "document", "was", "were"), skip + imported));
+          "%s written%s%s; use --skip %d to resume."
+              .formatted(
+                  PluralFormatter.of(imported + writtenAhead, "document", "was", "were"),
+                  writtenAhead == 0
+                      ? ""
+                      : ", including %,d from later rows".formatted(writtenAhead),
+                  uncertain == 0 ? "" : ", and up to %,d more may have been".formatted(uncertain),
+                  resumeAt));
     }
+  }
+
+  /** Waits for a batch that was already in flight when an earlier one failed. */
+  private void countAfterFailure(PendingWrite write) {
+    try {
+      var _ = write.written().join();
+      writtenAhead += write.documents().size();
+    } catch (CompletionException e) {
+      if (mayBeApplied(e.getCause())) uncertain += write.documents().size();
+    }
+  }
+
+  private static boolean wasPartlyApplied(PendingWrite write) {
+    return write.written().isCompletedExceptionally()
+        && mayBeApplied(write.written().exceptionNow());
+  }
+
+  private static boolean mayBeApplied(@Nullable Throwable failure) {
+    return failure instanceof QuorateException e && e.outcome() != Outcome.NOT_APPLIED;
   }
 
   private void writeAll(DocumentSource source) {
     try {
       for (var item = source.next(); item.isPresent(); item = source.next()) {
-        generatedIds = !item.get().hasId();
-        add(item.get().document(), source.position());
+        var origin = new Origin(rows++, source.position(), item.get().content());
+        var problem = item.get().problem();
+        if (problem != null) {
+          reject(origin, problem);
+        } else {
+          generatedIds = !item.get().hasId();
+          add(item.get().document(), origin);
+        }
       }
+
     } catch (IOException e) {
       throw CommandFailure.failed(ExceptionMessages.of(e));
     } finally {
@@ -140,7 +203,15 @@ final class DocumentImporter {
     }
   }
 
-  private void add(Document document, String position) {
+  private void reject(Origin origin, CommandFailure problem) {
+    if (rejects == null) {
+      throw problem.withContext(
+          "", "To skip all invalid rows and list them in a file, add --reject-file FILE.");
+    }
+    rejects.add(origin.position(), problem.getMessage(), origin.content());
+  }
+
+  private void add(Document document, Origin origin) {
     var bytes = 4L * document.vector().length + document.metadata().toString().length();
     if (batch.size() == (embeds ? EMBEDDING_BATCH_SIZE : BATCH_SIZE)
         || batchBytes + bytes > BATCH_BYTES
@@ -152,7 +223,7 @@ final class DocumentImporter {
       awaitOldest();
     }
     batch.put(document.id(), document);
-    positions.add(position);
+    origins.add(origin);
     batchBytes += bytes;
   }
 
@@ -174,18 +245,24 @@ final class DocumentImporter {
       written = CompletableFuture.failedFuture(e);
     }
     inFlight.add(
-        new PendingWrite(batch, positions, embeds ? written : pace.track(batchBytes, written)));
-    positions = new ArrayList<>();
+        new PendingWrite(batch, origins, embeds ? written : pace.track(batchBytes, written)));
+    origins = new ArrayList<>();
     batch = new LinkedHashMap<>();
     batchBytes = 0;
   }
 
   private void awaitOldest() {
     var oldest = inFlight.remove();
+    var expected = imported + oldest.documents().size();
     try {
       await(oldest);
+    } catch (CommandFailure e) {
+      writeFailed = true;
+      if (wasPartlyApplied(oldest)) uncertain = expected - imported - 1;
+      throw e;
     } catch (QuorateException e) {
       writeFailed = true;
+      if (wasPartlyApplied(oldest) || mayBeApplied(e)) uncertain = expected - imported;
       resumable = !(e instanceof NotFoundException);
       throw CommandFailure.ofBatch(
           e, imported > 0 || partlyWritten, inFlight.stream().map(PendingWrite::written));
@@ -197,10 +274,10 @@ final class DocumentImporter {
     try {
       join(write);
       imported += write.documents().size();
+      resumeAt = write.origins().getLast().row() + 1;
     } catch (QuorateException | IllegalArgumentException e) {
       if (!isInvalid(e)) throw e;
-      partlyWritten |=
-          e instanceof QuorateException split && split.outcome() != Outcome.NOT_APPLIED;
+      partlyWritten |= mayBeApplied(e);
       writeSeparately(write);
     }
   }
@@ -212,26 +289,28 @@ final class DocumentImporter {
             && (e.code() == ErrorCode.INVALID_ARGUMENT || e.code() == ErrorCode.TOO_LARGE));
   }
 
-  /** Writes a rejected batch up to its invalid document, so that the user can skip that one. */
+  /** Writes the documents of a rejected batch one at a time, to find the invalid ones. */
   private void writeSeparately(PendingWrite write) {
-    var position = write.positions().iterator();
+    var origins = write.origins().iterator();
     for (var document : write.documents().values()) {
-      var prefix = position.next() + ": ";
+      var origin = origins.next();
       try {
         if (inserts()) insertMissing(List.of(document));
         else countReplaced(target.upsert(document));
+        imported++;
       } catch (QuorateException | IllegalArgumentException e) {
         if (!isInvalid(e)) throw e;
-        writeFailed = true;
         var failure =
             e instanceof QuorateException rejection
                 ? CommandFailure.of(rejection)
                 : CommandFailure.usage(String.valueOf(e.getMessage()));
-        throw failure.withContext(
-            prefix,
-            "To skip this document, rerun with --skip %d.".formatted(skipped + imported + 1));
+        reject(
+            origin,
+            failure.withContext(
+                origin.position() + ": ",
+                "To skip this document, rerun with --skip %d.".formatted(origin.row() + 1)));
       }
-      imported++;
+      resumeAt = origin.row() + 1;
     }
   }
 
@@ -300,7 +379,6 @@ final class DocumentImporter {
   }
 
   private CommandFailure conflict(String id) {
-    writeFailed = true;
     resumable = imported > 0;
     return CommandFailure.of(
         ExitCode.FAILED,

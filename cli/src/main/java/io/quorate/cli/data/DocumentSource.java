@@ -9,6 +9,9 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /** Reads documents sequentially from a file or stream. Not thread-safe. */
 interface DocumentSource extends Closeable {
@@ -17,20 +20,48 @@ interface DocumentSource extends Closeable {
   int MAX_CHARS_AHEAD = 16 << 20;
 
   /**
-   * A document read from the input.
+   * A row of the input. A row that is invalid does not prevent reading the next one.
    *
+   * @param parsed the row's document, which is meaningless if there is a problem
    * @param hasId whether the input provides the document's ID
+   * @param content the row as a line of JSON or a list of cells; null in a binary format
+   * @param problem why the row is invalid, starting with its position; null if it is valid
    */
-  record Item(Document document, boolean hasId) {
+  record Item(
+      Document parsed, boolean hasId, @Nullable Object content, @Nullable CommandFailure problem) {
+    Item(Document parsed, boolean hasId) {
+      this(parsed, hasId, null, null);
+    }
+
     static Item of(float[] vector) {
       return new Item(Document.of("").withVector(vector), false);
+    }
+
+    /** Converts a row, which is invalid if the conversion throws a {@link CommandFailure}. */
+    static Item convert(@Nullable Object content, Supplier<Item> conversion) {
+      try {
+        var item = conversion.get();
+        return new Item(item.parsed, item.hasId, content, null);
+      } catch (CommandFailure e) {
+        return new Item(Document.of(""), false, content, e);
+      }
+    }
+
+    /** Returns the document, or throws the row's problem. */
+    Document document() {
+      if (problem != null) throw problem;
+      return parsed;
+    }
+
+    Item map(UnaryOperator<Document> change) {
+      return convert(content, () -> new Item(change.apply(document()), hasId));
     }
   }
 
   /**
-   * Returns the next document, or empty at the end of the input.
+   * Returns the next row, or empty at the end of the input.
    *
-   * @throws CommandFailure if the document is malformed; the message includes its position
+   * @throws CommandFailure if the rest of the input cannot be read; the message has the position
    */
   Optional<Item> next() throws IOException;
 

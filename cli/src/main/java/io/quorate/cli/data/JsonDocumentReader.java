@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads one document from each line that is not blank, or from each element of an array, which is
- * treated as a line. The first line is either an {@link ExportHeader} or determines whether the
- * documents have IDs. Not thread-safe.
+ * treated as a line. The first line may be an {@link ExportHeader}. Otherwise, the first valid one
+ * determines whether the documents have IDs. Not thread-safe.
  */
 final class JsonDocumentReader implements DocumentSource {
   private static final String FORMATS =
@@ -46,6 +46,9 @@ final class JsonDocumentReader implements DocumentSource {
   /** The parser of the input, if it is an array. */
   private @Nullable JsonParser array;
 
+  /** A problem that a row has revealed, and that makes the following rows invalid too. */
+  private @Nullable CommandFailure fileProblem;
+
   private long lineNumber;
   private long documents;
 
@@ -66,6 +69,13 @@ final class JsonDocumentReader implements DocumentSource {
       var second = readLine();
       if (second == null) throw invalid(JsonDialects.PANDAS_ADVICE);
       ahead.add(new Line(lineNumber, second));
+    }
+    while (line != null && fields == null && ahead.size() < MAX_ROWS_AHEAD) {
+      line = readLine();
+      if (line != null) {
+        ahead.add(new Line(lineNumber, line));
+        fields = tryParse(line);
+      }
     }
     hasIds =
         !options.excluded.contains(options.idColumn())
@@ -102,11 +112,17 @@ final class JsonDocumentReader implements DocumentSource {
   public Optional<Item> next() throws IOException {
     var line = nextDocumentLine();
     if (line == null) return Optional.empty();
+    var item = Item.convert(line, () -> toItem(line));
+    if (fileProblem != null) throw fileProblem;
+    return Optional.of(item);
+  }
+
+  private Item toItem(String line) {
     var row = parse(line);
     options.excluded.forEach(path -> RowMapper.remove(row, path));
     if (JsonDialects.isMongoDb(row)) throw invalid(JsonDialects.MONGODB_ADVICE);
     if (row.containsKey(ExportHeader.MARKER)) {
-      throw invalid("another export starts here; pass each export as a separate file");
+      fileProblem = invalid("another export starts here; pass each export as a separate file");
     }
     if (row.containsKey("vector_omitted")) {
       throw invalid(
@@ -121,9 +137,10 @@ final class JsonDocumentReader implements DocumentSource {
       ASSIGNED.forEach(row::remove);
     }
     if (!hasIds && row.containsKey("id")) {
-      throw invalid("has an \"id\", but the first row has none; give all rows an ID, or none");
+      fileProblem =
+          invalid("has an \"id\", but the first row has none; give all rows an ID, or none");
     }
-    return Optional.of(RowMapper.toItem(position(), row, hasIds, options));
+    return RowMapper.toItem(position(), row, hasIds, options);
   }
 
   @Override

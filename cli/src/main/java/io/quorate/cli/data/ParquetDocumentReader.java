@@ -150,7 +150,10 @@ final class ParquetDocumentReader implements DocumentSource {
 
   @Override
   public Optional<Item> next() {
-    if (!skip()) return Optional.empty();
+    return skip() ? Optional.of(Item.convert(null, this::toItem)) : Optional.empty();
+  }
+
+  private Item toItem() {
     Map<String, @Nullable Object> values;
     try {
       values = columns.row(row);
@@ -160,7 +163,7 @@ final class ParquetDocumentReader implements DocumentSource {
     if (rangeIndex != null && !options.excluded.contains(rangeIndex.name())) {
       values.put(rangeIndex.name(), rangeIndex.valueAt(number));
     }
-    return Optional.of(RowMapper.toItem(position(), values, hasIds, options));
+    return RowMapper.toItem(position(), values, hasIds, options);
   }
 
   @Override

@@ -41,7 +41,7 @@ final class ValidatingDocumentSource implements DocumentSource {
   public Optional<Item> next() throws IOException {
     var item = source.next();
     consumed++;
-    return item.map(each -> new Item(check(each.document()), each.hasId()));
+    return item.map(each -> each.map(this::check));
   }
 
   @Override

@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
@@ -223,6 +224,81 @@ class DocImportCommandTest {
     assertContains("--skip 3", importLines(ExitCode.USAGE, withoutIds, "--skip", "1"));
     importLines(ExitCode.OK, withoutIds, "--skip", "3");
     assertContains("2 documents deleted", runOk("delete", "0", "1", "2", "3"));
+  }
+
+  @Test
+  void invalidRowsAreSkippedAndListedWithTheirReasons(@TempDir Path directory) throws Exception {
+    var rejects = directory.resolve("rejects.jsonl");
+    var option = "--reject-file=" + rejects;
+    var lines = "{'n':0}\n{'n':\n{'vector':[1]}\n{'t':'\\ud83d'}\n{'':1}\n{'n':5}";
+
+    assertContains("--reject-file", importLines(ExitCode.USAGE, lines));
+    assertContains("skipped 4 invalid rows", importLines(ExitCode.OK, lines, option));
+
+    assertEquals(2, all().lines().count());
+    assertContains("{'id':'5','metadata':{'n':5}", all());
+    var listed = Files.readAllLines(rejects);
+    assertEquals(4, listed.size());
+    assertEquals(
+        "{'position':'stdin:3','reason':'document \\'2\\' has a vector of 1 dimensions, but the"
+            + " collection requires 2','row':'{\\'vector\\':[1]}'}",
+        listed.get(1).replace('"', '\''));
+    assertContains("already exists", importLines(ExitCode.USAGE, lines, option));
+    assertContains(
+        "already exists", doc(ExitCode.USAGE, "import", rejects.toString(), option, "--skip=1"));
+    importCsv(ExitCode.OK, "id,n\na,1\nb\nc,3", option, "--skip=1");
+    assertContains("\"row\":[\"b\"]", Files.readAllLines(rejects).get(4));
+  }
+
+  @Test
+  void skippingRowsHidesNeitherAWrongFormatNorADamagedFile(@TempDir Path directory)
+      throws Exception {
+    var option = "--reject-file=" + directory + "/";
+    assertContains("no row is valid", importLines(ExitCode.USAGE, "id,n\na,1", option + 1));
+    assertContains("not valid JSON", importLines(ExitCode.USAGE, "[{'id':'a'},{", option + 2));
+    usePlainCollection();
+    assertContains(
+        "the first row has none", importLines(ExitCode.USAGE, "{}\n{'id':'b'}", option + 4));
+    assertContains("imported 1 document", importLines(ExitCode.OK, "{\n{'n':1}", option + 5));
+    runOk("delete", "0", "1");
+    assertContains("skipped 1 invalid row", runOk("import", file("nan.parquet"), option + 3));
+  }
+
+  @Test
+  void aFailedImportCountsTheLaterRowsThatWereInFlight() {
+    usePlainCollection();
+    var lines =
+        IntStream.range(0, 500)
+            .mapToObj(i -> "{'id':'%d','%s':1}".formatted(i, i == 150 ? "" : "n"))
+            .collect(Collectors.joining("\n"));
+
+    assertContains(
+        "450 documents were written, including 300 from later rows; use --skip 150",
+        importLines(ExitCode.USAGE, lines));
+    assertEquals(450, all().lines().count());
+  }
+
+  @Test
+  void theSeparatorIsDeclaredDetectedOrGiven() {
+    usePlainCollection();
+    for (var rows :
+        List.of(
+            "sep=:\r\nid:a, b\r\n1:2,5\r\n:\r\n:\r\n",
+            "\uFEFF'sep=;'\nid;a, b\n1;2,5",
+            "id;a, b\n;\n1;2,5",
+            "id,'a, b'\n1,'2,5'\n,\n",
+            "id|'a, b'\n1|2,5")) {
+      importCsv(ExitCode.OK, rows);
+      assertEquals("{'id':'1','metadata':{'a, b':'2,5'},'version':1}\n", all(), rows);
+      runOk("delete", "1");
+    }
+    importCsv(ExitCode.OK, "id,a;b\n1,2");
+    assertContains("'a;b':2", all());
+    importCsv(ExitCode.OK, "id|a,b,c\n1|2", "--separator=|");
+    assertContains("'a,b,c':2", all());
+    assertContains("stdin:3:", importCsv(ExitCode.USAGE, "sep=;\nid;n\n1"));
+    assertContains("one character", importCsv(ExitCode.USAGE, "n", "--separator=;;"));
+    assertContains("only to CSV", importLines(ExitCode.USAGE, "{}", "--separator=tab"));
   }
 
   @Test
