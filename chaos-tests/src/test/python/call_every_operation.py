@@ -110,6 +110,8 @@ def documents():
     call("updateDocumentByQuery", "c", id="a//b", body={"set": {"n": 2}})
     assert call("getDocumentByQuery", "c", id="a//b").metadata["n"] == 2
     assert call("deleteDocumentByQuery", "c", id="a//b").deleted
+    call("setAlias", "x", body={"collection": "c"})
+    assert call("dropAlias", "x").previous == "c"
     call("dropCollection", "c")
 
 
