@@ -58,6 +58,7 @@ class ParameterNamesTest {
       createCollection: Collection
       alterCollection: AlterCollection
       dropCollection: DropCollection
+      setAlias dropAlias: SetAlias
       putDocument putDocuments: PutDocuments Document Precondition
       updateDocument updateDocuments: UpdateDocuments Precondition
       deleteDocument deleteDocuments: DeleteDocuments Precondition
