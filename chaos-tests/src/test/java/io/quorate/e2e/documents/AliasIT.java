@@ -231,7 +231,7 @@ class AliasIT {
   }
 
   @Test
-  void aRequestThatIsOvertakenByANewDefinitionIsEmbeddedAgain() throws Exception {
+  void aRequestIsEmbeddedAgainIfTheModelChangesMeanwhile() throws Exception {
     createSecond();
     DocumentCollection direct = client.collection(second).withServerEmbedding();
     var holds = Stream.of("w", "s").map(embedder::hold).toList();
