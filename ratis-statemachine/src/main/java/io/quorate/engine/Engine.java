@@ -95,6 +95,7 @@ public final class Engine implements AutoCloseable {
   private final Object commitLock = new Object();
 
   private volatile StateSummary head;
+  private volatile long lastLargeWrite;
 
   /** Whether an entry's results have been reported, although {@link #head} does not include it. */
   private volatile boolean committing;
@@ -338,6 +339,15 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
+   * Returns the index of the last entry with an operation that exceeded the normal work limit, or
+   * 0. The entry may still be being applied, which can take seconds. Any thread may call this
+   * method.
+   */
+  public long lastLargeWrite() {
+    return lastLargeWrite;
+  }
+
+  /**
    * Applies a log entry atomically, and reports the results before the batch is written so that
    * clients do not have to wait for the write. Any view opened after the report waits for the
    * batch, and therefore reflects the results. If the batch cannot be written, the results are
@@ -397,6 +407,7 @@ public final class Engine implements AutoCloseable {
     CommandApplier loaded = applier;
     long timeMs = Math.max(before.timeMs(), entry.timeMs());
     var batch = new Batch(store, term, index, timeMs, entry.wallMs(), hasher, emptyRanges);
+    batch.budget().onLargeWrite(() -> lastLargeWrite = index);
     List<AppliedCommand> results = loaded.apply(entry, batch);
     if (entry.version() > entryVersion) {
       batch.put(

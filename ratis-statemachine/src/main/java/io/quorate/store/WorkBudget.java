@@ -73,6 +73,7 @@ public final class WorkBudget {
   }
 
   private Limit limit = Limit.NORMAL;
+  private Runnable largeWriteListener = () -> {};
   private long used;
 
   // These counters track the work done by the operation that is being applied.
@@ -94,6 +95,11 @@ public final class WorkBudget {
     recordsWritten = 0;
     bytesWritten = 0;
     values = 0;
+  }
+
+  /** Sets a listener that runs repeatedly while an operation has exceeded the normal limit. */
+  public void onLargeWrite(Runnable listener) {
+    largeWriteListener = listener;
   }
 
   /** Returns whether the operation may change more data than fits in the heap. */
@@ -199,6 +205,9 @@ public final class WorkBudget {
    * additional records and bytes.
    */
   public boolean isExhaustedAfter(long records, long bytes) {
+    if (isLarge() && used - usedBefore >= OPERATION_UNITS * UNIT) {
+      largeWriteListener.run();
+    }
     return used - usedBefore + records * UNIT + bytes * BYTE_WRITTEN >= limit.units * UNIT
         || heapBytes + records * RECORD_HEAP_BYTES + bytes >= limit.heapBytes
         || bytesWritten + bytes >= limit.writtenBytes;

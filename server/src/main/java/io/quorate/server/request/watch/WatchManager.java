@@ -324,12 +324,14 @@ public final class WatchManager implements WatchApi, AutoCloseable {
     if (watchers.isEmpty()) {
       return;
     }
+    long applied = source.state().applied().index();
     leaderCheck =
         source.reads().confirm(WatchSource.RECENT, RequestContext.internal(leaderTimeout));
     NodeThreads.whenDone(
         leaderCheck,
         (_, failure) -> {
-          if (failure != null) {
+          // A large write delays every node alike, so the watches would gain nothing by moving.
+          if (failure != null && source.state().lastLargeWrite() <= applied) {
             RequestException error = noLeader(failure);
             watchers.forEach(watcher -> watcher.fail(error));
           }

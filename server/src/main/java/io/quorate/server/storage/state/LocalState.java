@@ -373,6 +373,11 @@ public final class LocalState implements StateAccess {
   }
 
   @Override
+  public long lastLargeWrite() {
+    return query(Engine::lastLargeWrite).orElse(0L);
+  }
+
+  @Override
   public TermIndex durable() {
     Engine current = engine;
     return current == null ? TermIndex.NONE : current.durable();

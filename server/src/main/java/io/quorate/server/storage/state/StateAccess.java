@@ -27,6 +27,11 @@ public interface StateAccess {
 
   TermIndex durable();
 
+  /** See {@link io.quorate.engine.Engine#lastLargeWrite}. */
+  default long lastLargeWrite() {
+    return 0;
+  }
+
   /**
    * Returns a future that completes once the entry at this index has been applied. It fails with
    * {@code UNAVAILABLE} if the state is permanently closed or replaced.

@@ -908,6 +908,47 @@ class WatchManagerTest {
     watch(node, resume + "options { consistency: EVENTUAL }").expect("PUT a/1=x;");
   }
 
+  /** Waits until a new check of the leader has ended, which the start of the next one shows. */
+  private static void awaitLeaderCheck(WatchedState node) {
+    int before = node.readIndexes.get();
+    await()
+        .until(() -> {
+          node.clock.advance(Duration.ofSeconds(3));
+          return node.readIndexes.get() > before + 2;
+        });
+  }
+
+  @Test
+  void aLaggingNodeEndsItsWatchesUnlessItIsApplyingALargeWrite() {
+    WatchedState node = node(new Tuning(1 << 20, LONG, Duration.ofMillis(50)));
+    node.apply(SETTINGS.withFlags(false, true, true));
+    for (int i = 0; i < 20; i++) {
+      putMany(node, "b/", i * 1000, (i + 1) * 1000);
+    }
+    TestWatch watch = watch(node, PREFIX);
+    WatchedState leader = node();
+    while (leader.engine.applied().index() < node.engine.applied().index() + 3) {
+      leader.put("c", "");
+    }
+
+    node.whileApplying =
+        () -> {
+          node.leader = leader;
+          awaitLeaderCheck(node);
+          node.leader = node;
+          awaitLeaderCheck(node);
+        };
+
+    node.write("delete_range { start: 'b/' end: 'b0' complete: true }");
+    node.whileApplying = () -> {};
+    node.put("a/1", "x");
+    watch.expect("PUT a/1=x;");
+
+    node.leader = leader;
+    node.clock.advance(Duration.ofSeconds(3));
+    assertEquals(ErrorCode.UNAVAILABLE, watch.failure().getCode());
+  }
+
   @Test
   void watchesEndWhenTheStateIsReplacedOrTheNodeHaltsOrStops() {
     WatchedState node = node();

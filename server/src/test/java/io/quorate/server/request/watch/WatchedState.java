@@ -34,6 +34,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
 /** A real engine with a {@link WatchManager}. The test applies log entries without Raft. */
@@ -47,8 +48,13 @@ public final class WatchedState implements AutoCloseable {
   volatile String groupId = GROUP;
   volatile boolean hasLeader = true;
 
-  /** The node whose position a linearizable read must reach. */
+  final AtomicInteger readIndexes = new AtomicInteger();
+
+  /** The node that gives the read indexes. */
   volatile WatchedState leader = this;
+
+  /** Runs when the engine has evaluated an entry, before the node reports it as applied. */
+  Runnable whileApplying = () -> {};
 
   // These fields describe the next entry.
   long term = 1;
@@ -80,6 +86,7 @@ public final class WatchedState implements AutoCloseable {
     var proposed = commands.stream().map(ProposedCommand::of).toList();
     long index = engine.applied().index() + 1;
     engine.apply(term, index, new Entry(timeMs, timeMs + wallOffsetMs, proposed));
+    whileApplying.run();
     state.applied(engine.applied());
     return ConsistencyToken.newBuilder()
         .setGroup(GroupIdCodec.bytes(groupId))
@@ -155,7 +162,8 @@ public final class WatchedState implements AutoCloseable {
     @Override
     public CompletableFuture<ConfirmedReadIndex> readIndex(Consistency level, Deadline deadline) {
       long now = clock.getAsLong();
-      var applied = (level == Consistency.LINEARIZABLE ? leader.state : state).applied();
+      var applied = leader.state.applied();
+      readIndexes.incrementAndGet();
       return hasLeader
           ? CompletableFuture.completedFuture(
               new ConfirmedReadIndex(applied.term(), applied.index(), now, false))
