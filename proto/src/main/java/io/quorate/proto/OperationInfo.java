@@ -188,6 +188,13 @@ public record OperationInfo(
     return Collections.unmodifiableList(steps);
   }
 
+  /** Returns whether the operation asks for vectors from a collection's embedder. */
+  public static boolean needsEmbedding(Operation operation) {
+    return operation.hasTransaction()
+        ? steps(operation).stream().anyMatch(OperationInfo::needsEmbedding)
+        : operation.getPutDocuments().getEmbed();
+  }
+
   /** Returns the comparisons of an operation, including those of all nested transactions. */
   public static List<Compare> compares(Operation operation) {
     if (!operation.hasTransaction()) {

@@ -2,6 +2,7 @@ package io.quorate.client.internal;
 
 import io.quorate.client.OperationId;
 import io.quorate.client.QuorateException;
+import io.quorate.proto.OperationInfo;
 import io.quorate.proto.WritePriority;
 import io.quorate.proto.v1.Error;
 import java.util.ArrayDeque;
@@ -113,7 +114,7 @@ final class Call {
   boolean isLongRunning() {
     return request instanceof Request.Page
         || (request instanceof Request.Write write
-            && write.operation().getPutDocuments().getEmbed())
+            && OperationInfo.needsEmbedding(write.operation()))
         || (request instanceof Request.Read read && read.isLongRunning());
   }
 

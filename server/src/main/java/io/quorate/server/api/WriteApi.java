@@ -75,16 +75,6 @@ public interface WriteApi {
             .build());
   }
 
-  /** Returns whether the operation asks for vectors from a collection's embedder. */
-  static boolean needsEmbedding(Operation operation) {
-    for (Operation step : OperationInfo.steps(operation)) {
-      if (step.getPutDocuments().getEmbed()) {
-        return true;
-      }
-    }
-    return false;
-  }
-
   /**
    * Returns the total number of values in the document metadata and the filters of an operation.
    */

@@ -66,7 +66,7 @@ public record EmbeddingWrites(
   }
 
   private static boolean embeds(WriteRequest write) {
-    return WriteApi.needsEmbedding(write.getOperation());
+    return OperationInfo.needsEmbedding(write.getOperation());
   }
 
   private CompletableFuture<WriteReply> start(

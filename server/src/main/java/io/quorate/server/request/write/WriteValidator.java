@@ -35,7 +35,7 @@ public record WriteValidator(int valueBytes) {
    */
   public ProposedCommand decode(WriteRequest request) {
     Operation operation = request.getOperation();
-    if (WriteApi.needsEmbedding(operation)) {
+    if (OperationInfo.needsEmbedding(operation)) {
       // EmbeddingWrites passed the write on while this node was still a replica.
       throw RequestException.unavailable("this node has just become the leader; retry the request");
     }
