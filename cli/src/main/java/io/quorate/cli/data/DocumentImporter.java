@@ -2,6 +2,7 @@ package io.quorate.cli.data;
 
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
+import io.quorate.cli.data.DocumentBatcher.Batch;
 import io.quorate.cli.output.PluralFormatter;
 import io.quorate.client.Consistency;
 import io.quorate.client.Document;
@@ -13,11 +14,8 @@ import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.QuorateException;
 import io.quorate.client.TooLargeException;
 import io.quorate.client.WriteDocumentsResult;
-import io.quorate.retry.SendWindow;
 import io.quorate.server.api.ExceptionMessages;
 import java.io.IOException;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -37,11 +35,6 @@ import org.jspecify.annotations.Nullable;
  * in flight when an earlier attempt failed may have been applied.
  */
 final class DocumentImporter {
-  private static final int BATCH_SIZE = 100;
-  private static final int BATCH_BYTES = 256 * 1024;
-
-  /** Small enough for a slow embedder to serve all batches in flight within its timeout. */
-  private static final int EMBEDDING_BATCH_SIZE = 32;
 
   /**
    * Where a document comes from.
@@ -51,22 +44,15 @@ final class DocumentImporter {
    */
   private record Origin(long row, String position, @Nullable Object content) {}
 
-  private record PendingWrite(
-      Map<String, Document> documents,
-      List<Origin> origins,
-      CompletableFuture<WriteDocumentsResult> written) {}
+  private record Row(Document document, Origin origin) {}
 
   private final DocumentCollection target;
-  private final int window;
-  private final SendWindow pace = new SendWindow();
+
   private final boolean overwrite;
   private final boolean embeds;
   private final @Nullable RejectFile rejects;
   private final LongConsumer progress;
-  private final ArrayDeque<PendingWrite> inFlight = new ArrayDeque<>();
-  private Map<String, Document> batch = new LinkedHashMap<>();
-  private List<Origin> origins = new ArrayList<>();
-  private long batchBytes;
+  private final DocumentBatcher<Row, WriteDocumentsResult> batches;
   private boolean generatedIds;
 
   /** The number of rows that have been read or skipped. */
@@ -110,9 +96,13 @@ final class DocumentImporter {
     this.rejects = rejects;
     this.target = embeds ? target.withServerEmbedding() : target;
     this.embeds = embeds;
-    this.window = window;
+
     this.overwrite = overwrite;
     this.progress = progress;
+    // The first insert goes alone, so that nothing is written if its IDs are already in use.
+    this.batches =
+        new DocumentBatcher<>(
+            embeds, () -> inserts() && imported == 0 ? 1 : window, this::send, this::finish);
   }
 
   /** Returns the number of rows that were read or skipped. */
@@ -146,7 +136,7 @@ final class DocumentImporter {
       return imported;
     } catch (CommandFailure e) {
       if (!resumable) throw e;
-      inFlight.forEach(this::countAfterFailure);
+      batches.inFlight().forEach(this::countAfterFailure);
       throw e.withContext(
           "",
           "%s written%s%s; use --skip %d to resume."
@@ -161,16 +151,16 @@ final class DocumentImporter {
   }
 
   /** Waits for a batch that was already in flight when an earlier one failed. */
-  private void countAfterFailure(PendingWrite write) {
+  private void countAfterFailure(Batch<Row, WriteDocumentsResult> write) {
     try {
       var _ = write.written().join();
-      writtenAhead += write.documents().size();
+      writtenAhead += write.changes().size();
     } catch (CompletionException e) {
-      if (mayBeApplied(e.getCause())) uncertain += write.documents().size();
+      if (mayBeApplied(e.getCause())) uncertain += write.changes().size();
     }
   }
 
-  private static boolean wasPartlyApplied(PendingWrite write) {
+  private static boolean wasPartlyApplied(Batch<Row, WriteDocumentsResult> write) {
     return write.written().isCompletedExceptionally()
         && mayBeApplied(write.written().exceptionNow());
   }
@@ -188,7 +178,9 @@ final class DocumentImporter {
           reject(origin, problem);
         } else {
           generatedIds = !item.get().hasId();
-          add(item.get().document(), origin);
+          var document = item.get().document();
+          var bytes = 4L * document.vector().length + document.metadata().toString().length();
+          batches.add(document.id(), new Row(document, origin), bytes);
         }
       }
 
@@ -196,10 +188,7 @@ final class DocumentImporter {
       throw CommandFailure.failed(ExceptionMessages.of(e));
     } finally {
       // After invalid input, write the preceding documents, so that the import can resume there.
-      if (!writeFailed) {
-        send();
-        while (!inFlight.isEmpty()) awaitOldest();
-      }
+      if (!writeFailed) batches.flush();
     }
   }
 
@@ -211,49 +200,21 @@ final class DocumentImporter {
     rejects.add(origin.position(), problem.getMessage(), origin.content());
   }
 
-  private void add(Document document, Origin origin) {
-    var bytes = 4L * document.vector().length + document.metadata().toString().length();
-    if (batch.size() == (embeds ? EMBEDDING_BATCH_SIZE : BATCH_SIZE)
-        || batchBytes + bytes > BATCH_BYTES
-        || batch.containsKey(document.id())) {
-      send();
-    }
-    // Concurrent writes may be reordered, so wait for any earlier write of the same ID.
-    while (inFlight.stream().anyMatch(write -> write.documents().containsKey(document.id()))) {
-      awaitOldest();
-    }
-    batch.put(document.id(), document);
-    origins.add(origin);
-    batchBytes += bytes;
-  }
-
   private boolean inserts() {
     return generatedIds && !overwrite;
   }
 
-  private void send() {
-    if (batch.isEmpty()) return;
-    // The first insert goes alone, so that nothing is written if its IDs are already in use.
-    if (inFlight.size() == (inserts() && imported == 0 ? 1 : window)) awaitOldest();
-    while (!pace.hasRoom(batchBytes)) awaitOldest();
-    var documents = List.copyOf(batch.values());
-    var async = target.async();
-    CompletableFuture<WriteDocumentsResult> written;
+  private CompletableFuture<WriteDocumentsResult> send(List<Row> batch) {
+    var documents = batch.stream().map(Row::document).toList();
     try {
-      written = inserts() ? async.insert(documents) : async.upsertAll(documents);
+      return inserts() ? target.async().insert(documents) : target.async().upsertAll(documents);
     } catch (IllegalArgumentException e) {
-      written = CompletableFuture.failedFuture(e);
+      return CompletableFuture.failedFuture(e);
     }
-    inFlight.add(
-        new PendingWrite(batch, origins, embeds ? written : pace.track(batchBytes, written)));
-    origins = new ArrayList<>();
-    batch = new LinkedHashMap<>();
-    batchBytes = 0;
   }
 
-  private void awaitOldest() {
-    var oldest = inFlight.remove();
-    var expected = imported + oldest.documents().size();
+  private void finish(Batch<Row, WriteDocumentsResult> oldest) {
+    var expected = imported + oldest.changes().size();
     try {
       await(oldest);
     } catch (CommandFailure e) {
@@ -265,16 +226,16 @@ final class DocumentImporter {
       if (wasPartlyApplied(oldest) || mayBeApplied(e)) uncertain = expected - imported;
       resumable = !(e instanceof NotFoundException);
       throw CommandFailure.ofBatch(
-          e, imported > 0 || partlyWritten, inFlight.stream().map(PendingWrite::written));
+          e, imported > 0 || partlyWritten, batches.inFlight().stream().map(Batch::written));
     }
     progress.accept(imported);
   }
 
-  private void await(PendingWrite write) {
+  private void await(Batch<Row, WriteDocumentsResult> write) {
     try {
       join(write);
-      imported += write.documents().size();
-      resumeAt = write.origins().getLast().row() + 1;
+      imported += write.changes().size();
+      resumeAt = write.changes().lastEntry().getValue().origin().row() + 1;
     } catch (QuorateException | IllegalArgumentException e) {
       if (!isInvalid(e)) throw e;
       partlyWritten |= mayBeApplied(e);
@@ -290,10 +251,10 @@ final class DocumentImporter {
   }
 
   /** Writes the documents of a rejected batch one at a time, to find the invalid ones. */
-  private void writeSeparately(PendingWrite write) {
-    var origins = write.origins().iterator();
-    for (var document : write.documents().values()) {
-      var origin = origins.next();
+  private void writeSeparately(Batch<Row, WriteDocumentsResult> write) {
+    for (var row : write.changes().values()) {
+      var document = row.document();
+      var origin = row.origin();
       try {
         if (inserts()) insertMissing(List.of(document));
         else countReplaced(target.upsert(document));
@@ -314,7 +275,7 @@ final class DocumentImporter {
     }
   }
 
-  private void join(PendingWrite write) {
+  private void join(Batch<Row, WriteDocumentsResult> write) {
     try {
       countReplaced(write.written().join());
     } catch (CompletionException e) {
@@ -323,7 +284,7 @@ final class DocumentImporter {
       var rejected =
           failure instanceof PreconditionFailedException || failure instanceof TooLargeException;
       if (!inserts() || !rejected) throw failure;
-      insertMissing(List.copyOf(write.documents().values()));
+      insertMissing(write.changes().values().stream().map(Row::document).toList());
     }
   }
 

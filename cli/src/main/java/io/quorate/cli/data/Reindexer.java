@@ -37,18 +37,13 @@ import io.quorate.proto.v1.QueryDocuments;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.Transaction;
 import io.quorate.proto.v1.WriteReply;
-import io.quorate.retry.SendWindow;
 import io.quorate.server.request.embedding.EmbeddingWrites;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
@@ -67,10 +62,9 @@ import org.jspecify.annotations.Nullable;
  * one.
  */
 final class Reindexer {
-  private static final int BATCH_SIZE = 100;
-  private static final int EMBEDDING_BATCH_SIZE = 32;
-  private static final int BATCH_BYTES = 256 << 10;
+
   private static final int PAGE_SIZE = 1000;
+  private static final int PROGRESS_INTERVAL = 32;
   private static final int CHANGES_PER_TURN = 10_000;
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
   private static final Duration EMBEDDER_RETRY_INTERVAL = Duration.ofSeconds(1);
@@ -122,8 +116,6 @@ final class Reindexer {
    * Makes the target's document with an ID equal to the given one, or deletes it if that is null.
    */
   private record Change(String id, @Nullable Document document) {}
-
-  private record PendingWrite(Set<String> ids, CompletableFuture<?> done) {}
 
   /** Thrown if a promotion or a restore may have discarded writes to the target. */
   private static final class NewEpochException extends RuntimeException {
@@ -202,6 +194,14 @@ final class Reindexer {
         .orElseThrow(() -> dropped(name));
   }
 
+  private static <T> T join(CompletableFuture<T> future) {
+    try {
+      return future.join();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
+    }
+  }
+
   private static CommandFailure dropped(String name) {
     return CommandFailure.notFound("collection " + name + " was dropped");
   }
@@ -213,10 +213,12 @@ final class Reindexer {
     private final long epoch;
     private final Watch watch;
     private final ExecutorService writers = Executors.newVirtualThreadPerTaskExecutor();
-    private final SendWindow pace = new SendWindow();
-    private final ArrayDeque<PendingWrite> inFlight = new ArrayDeque<>();
-    private final Map<String, Change> batch = new LinkedHashMap<>();
-    private long batchBytes;
+    private final DocumentBatcher<Change, Void> batches =
+        new DocumentBatcher<>(
+            vectors == Vectors.EMBED,
+            () -> window,
+            changes -> CompletableFuture.runAsync(() -> write(changes), writers),
+            batch -> join(batch.written()));
 
     /** The revision up to which the source's changes are written or queued. */
     private long followed;
@@ -261,7 +263,7 @@ final class Reindexer {
                   ? copies.next()
                   : null;
           if (copy == null || !isCopy(copy, document)) add(new Change(document.getId(), document));
-          if (++compared % EMBEDDING_BATCH_SIZE == 0) {
+          if (++compared % PROGRESS_INTERVAL == 0) {
             progress.show(
                 bar.text((double) compared / total)
                     + "%,d of %,d documents".formatted(compared, Math.max(compared, total)));
@@ -368,8 +370,7 @@ final class Reindexer {
               "no changes of %s arrived within %d s".formatted(source, timeout.toSeconds()));
         }
       }
-      send();
-      while (!inFlight.isEmpty()) awaitOldest();
+      batches.flush();
     }
 
     /** Switches the alias, and returns for how long the source was fenced. */
@@ -479,35 +480,7 @@ final class Reindexer {
     private void add(Change change) {
       int bytes =
           change.document == null ? change.id.length() : change.document.getSerializedSize();
-      if (batch.size() == (vectors == Vectors.EMBED ? EMBEDDING_BATCH_SIZE : BATCH_SIZE)
-          || batchBytes + bytes > BATCH_BYTES) {
-        send();
-      }
-      // Concurrent writes may be reordered, so wait for any earlier write of the same ID.
-      while (inFlight.stream().anyMatch(write -> write.ids.contains(change.id))) awaitOldest();
-      batch.put(change.id, change);
-      batchBytes += bytes;
-    }
-
-    private void send() {
-      if (batch.isEmpty()) return;
-      while (inFlight.size() >= window || !pace.hasRoom(batchBytes)) awaitOldest();
-      var changes = List.copyOf(batch.values());
-      var done = CompletableFuture.runAsync(() -> write(changes), writers);
-      inFlight.add(
-          new PendingWrite(
-              Set.copyOf(batch.keySet()),
-              vectors == Vectors.EMBED ? done : pace.track(batchBytes, done)));
-      batch.clear();
-      batchBytes = 0;
-    }
-
-    private void awaitOldest() {
-      try {
-        inFlight.remove().done.join();
-      } catch (CompletionException e) {
-        throw e.getCause() instanceof RuntimeException cause ? cause : e;
-      }
+      batches.add(change.id, change, bytes);
     }
 
     /** Writes a batch. If it is rejected, its halves are tried, down to the document at fault. */
@@ -524,11 +497,14 @@ final class Reindexer {
           return;
         } catch (QuorateException e) {
           boolean embedder = e.code() == ErrorCode.EMBEDDER_FAILED;
-          if (e.outcome() != Outcome.NOT_APPLIED
-              || !(embedder
-                  || e.code() == ErrorCode.TOO_LARGE
-                  || e.code() == ErrorCode.INVALID_ARGUMENT)) {
+          if (!embedder
+              && e.code() != ErrorCode.TOO_LARGE
+              && e.code() != ErrorCode.INVALID_ARGUMENT) {
             throw e;
+          }
+          if (e.outcome() == Outcome.UNKNOWN) {
+            // Writing the batch twice is harmless, but an earlier attempt must not arrive later.
+            var _ = client.resolve(e.operationId().orElseThrow(() -> e));
           }
           if (changes.size() > 1) {
             Lists.partition(changes, (changes.size() + 1) / 2).forEach(this::write);
