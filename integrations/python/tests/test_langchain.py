@@ -404,3 +404,17 @@ def test_options_of_other_stores(store: QuorateVectorStore) -> None:
     assert ids(store.similarity_search("cat")) == ["a", "c"]
     asyncio.run(store.adelete(delete_all=True))
     assert store.similarity_search("cat") == []
+
+
+def test_a_store_follows_the_switch_of_an_alias(client: Client, name: str) -> None:
+    first = QuorateVectorStore(client, f"{name}-1", Words())
+    first.add_texts(["first"], ids=["first"])
+    QuorateVectorStore(client, f"{name}-2", Words()).add_texts(["second"], ids=["second"])
+    client.set_alias(name, f"{name}-1")
+    store = QuorateVectorStore(client, name, Words(), indexes=["year"])
+    assert ids(store.similarity_search("first")) == ["first"]
+
+    client.set_alias(name, f"{name}-2")
+    store.add_texts(["new"], ids=["new"])
+    assert ids(store.similarity_search("new")) == ["new", "second"]
+    assert ids(first.similarity_search("new")) == ["first"]

@@ -515,3 +515,17 @@ def test_a_language_enables_stemming(client: Client, name: str) -> None:
     store = QuorateVectorStore(client, name, language="english")
     store.add([node("cats")])
     assert [*search(store, "cat", query_str="cat", mode="text_search")] == ["cats"]
+
+
+def test_a_store_follows_the_switch_of_an_alias(client: Client, name: str) -> None:
+    first = QuorateVectorStore(client, f"{name}-1")
+    first.add([node("first")])
+    QuorateVectorStore(client, f"{name}-2").add([node("second")])
+    client.set_alias(name, f"{name}-1")
+    store = QuorateVectorStore(client, name, indexes=["year"])
+    assert list(search(store, "first")) == ["first"]
+
+    client.set_alias(name, f"{name}-2")
+    store.add([node("new")])
+    assert list(search(store, "new")) == ["new", "second"]
+    assert list(search(first, "new")) == ["first"]

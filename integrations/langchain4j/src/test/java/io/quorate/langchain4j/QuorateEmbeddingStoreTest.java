@@ -116,6 +116,23 @@ class QuorateEmbeddingStoreTest {
   }
 
   @Test
+  void aStoreFollowsTheSwitchOfAnAlias() {
+    var first = emptyStore("aliased-1", 2);
+    var second = emptyStore("aliased-2", 2);
+    client.setAlias("aliased", "aliased-1");
+    var store = emptyStore("aliased", 2, "year");
+    store.add("old", EAST);
+
+    client.setAlias("aliased", "aliased-2");
+    store.add("new", EAST);
+
+    assertThat(search(store, 5)).extracting(EmbeddingMatch::embeddingId).containsExactly("new");
+    store.removeAll();
+    assertThat(search(second, 5)).isEmpty();
+    assertThat(search(first, 5)).extracting(EmbeddingMatch::embeddingId).containsExactly("old");
+  }
+
+  @Test
   void aViewSendsItsCandidates() {
     var store = emptyStore("candidates", 2);
     store.add(EAST);

@@ -3,6 +3,8 @@ package io.quorate.spring.ai;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.client.CollectionOptions;
+import io.quorate.client.DistanceMetric;
 import io.quorate.client.DocumentCollection;
 import io.quorate.client.Embedder;
 import io.quorate.client.QuorateClient;
@@ -124,6 +126,32 @@ class QuorateVectorStoreTest extends BaseVectorStoreTests {
     assertThat(ids(store, parser.parse("a <= 2"))).containsExactly("one", "two");
     assertThat(ids(store, parser.parse("'file name' == 'x'"))).containsExactly("one");
     assertThat(ids(store, FILTERS.in("a", Set.of(2, 3)).build())).containsExactly("two");
+  }
+
+  @Test
+  void aStoreFollowsTheSwitchOfAnAlias() {
+    Filter.Expression filter = FILTERS.eq("a", 1).build();
+    for (String name : List.of("aliased-1", "aliased-2")) {
+      client
+          .collection(name)
+          .create(CollectionOptions.vectors(model.dimensions(), DistanceMetric.COSINE));
+    }
+    client.setAlias("aliased", "aliased-1");
+    var aliased =
+        QuorateVectorStore.builder(client.collection("aliased"), model)
+            .initializeSchema(true)
+            .indexedKeys("a")
+            .build();
+    aliased.afterPropertiesSet();
+    aliased.add(List.of(new Document("old", "document", Map.of("a", 1))));
+
+    client.setAlias("aliased", "aliased-2");
+    aliased.add(List.of(new Document("new", "document", Map.of("a", 1))));
+
+    assertThat(ids(aliased, filter)).containsExactly("new");
+    aliased.delete(filter);
+    assertThat(ids(aliased, filter)).isEmpty();
+    assertThat(client.collection("aliased-1").get("old")).isPresent();
   }
 
   @Test
