@@ -7,8 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.common.collect.Maps;
 import io.quorate.chaos.Clusters;
+import io.quorate.chaos.Tier;
 import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterBuilder;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.Document;
@@ -16,7 +18,6 @@ import io.quorate.client.DocumentCollection;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
-import io.quorate.testing.TestScale;
 import io.quorate.testing.TestSeed;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,6 +36,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -44,7 +46,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Timeout(1800)
 class ReindexIT {
-  private static final int DOCUMENTS = TestScale.of(4_000, 100_000);
 
   /** The models in the order of their use. The last one has another dimension. */
   private static final List<String> MODELS = List.of("a-16", "b-16", "c-24");
@@ -59,17 +60,29 @@ class ReindexIT {
   private final Set<String> searchedModels = ConcurrentHashMap.newKeySet();
   private final List<Future<?>> load = new ArrayList<>();
   private volatile boolean running = true;
+  private int documents;
 
   @Test
   void noWriteIsLostAndNoSearchMixesModels() throws Exception {
+    move(Cluster.named("reindex").inProcess(), 4_000);
+  }
 
-    Cluster cluster = clusters.start(Cluster.named("reindex").nodes(3));
+  @Test
+  @Tag(Tier.CONSENSUS)
+  void movesAHundredThousandDocuments() throws Exception {
+    move(Cluster.named("reindex-large"), 100_000);
+  }
+
+  private void move(ClusterBuilder builder, int count) throws Exception {
+    documents = count;
+
+    Cluster cluster = clusters.start(builder);
     QuorateClient client = cluster.client();
     client.collection(MODELS.getFirst()).create(embedder.options(MODELS.getFirst()));
     client.setAlias("docs", MODELS.getFirst());
     DocumentCollection docs =
         client.collection("docs").withServerEmbedding().withTimeout(Cluster.TIMEOUT);
-    for (int first = 0; first < DOCUMENTS; first += 200) {
+    for (int first = 0; first < documents; first += 200) {
       var batch =
           IntStream.range(first, first + 200)
               .mapToObj(i -> Document.of("d" + i).with("text", "t" + i))
@@ -118,10 +131,10 @@ class ReindexIT {
     Path err = cluster.directory().resolve(model + ".err");
     Process first = cli.start(out.toFile(), err.toFile(), command);
     cluster.onClose(first::destroyForcibly);
-    until(() -> embedder.embedded(model) > DOCUMENTS / 5 || !first.isAlive());
+    until(() -> embedder.embedded(model) > documents / 5 || !first.isAlive());
     ClusterNode leader = cluster.leader();
     leader.kill();
-    until(() -> embedder.embedded(model) > DOCUMENTS / 2 || !first.isAlive());
+    until(() -> embedder.embedded(model) > documents / 2 || !first.isAlive());
     embedder.failingModels.add(model);
     cluster.start(leader.name());
     int failures = embedder.failures.get();
@@ -138,7 +151,7 @@ class ReindexIT {
     System.out.println(result.out() + result.err());
     int changed = 2 * writes.get() - writesBefore;
     assertTrue(
-        result.json().get("written").asInt() < DOCUMENTS - before / 2 + changed,
+        result.json().get("written").asInt() < documents - before / 2 + changed,
         "the command did not resume");
   }
 
@@ -155,7 +168,7 @@ class ReindexIT {
 
   private void write(DocumentCollection docs, SplittableRandom random) {
     while (running) {
-      String id = "d" + random.nextInt(DOCUMENTS + DOCUMENTS / 10);
+      String id = "d" + random.nextInt(documents + documents / 10);
       if (random.nextInt(3) == 0) {
         docs.delete(id);
         expected.remove(id);
