@@ -34,7 +34,7 @@ final class CsvDocumentReader implements DocumentSource {
   private static final Pattern COMPONENT_SEPARATOR = Pattern.compile("\\s*,\\s*|\\s+");
 
   /** The line with which a file tells Excel its separator. */
-  private static final Pattern DECLARATION = Pattern.compile("(?i)\"?sep=([\\t -!#-~])\"?\\R");
+  private static final Pattern DECLARATION = Pattern.compile("(?i)\"?sep=([\\t -!#-~])\\1*\"?\\R");
 
   private record Row(long line, List<String> cells) {}
 

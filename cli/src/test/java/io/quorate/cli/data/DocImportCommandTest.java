@@ -283,6 +283,7 @@ class DocImportCommandTest {
     usePlainCollection();
     for (var rows :
         List.of(
+            "sep=;;\nid;a, b\n1;2,5",
             "sep=:\r\nid:a, b\r\n1:2,5\r\n:\r\n:\r\n",
             "\uFEFF'sep=;'\nid;a, b\n1;2,5",
             "id;a, b\n;\n1;2,5",
