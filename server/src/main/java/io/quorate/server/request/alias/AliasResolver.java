@@ -49,10 +49,12 @@ public record AliasResolver(AuthorizedKv api, Function<String, Optional<Alias>> 
   private static final long POLL_MS = 10;
   private static final long FIRST_DELAY_MS = 100;
 
+  private static final long MAX_DELAY_MS = 400;
+
   /**
    * Each attempt is logged and perhaps embedded, so the client must repeat a longer wait itself.
    */
-  private static final long MAX_DELAY_MS = 800;
+  private static final long MAX_WAIT_MS = 1500;
 
   /** A write that started with less time left could end with an unknown outcome. */
   private static final Duration MIN_ATTEMPT_TIME = Duration.ofMillis(500);
@@ -138,7 +140,7 @@ public record AliasResolver(AuthorizedKv api, Function<String, Optional<Alias>> 
       WriteRequest write = writes.get(i);
       Deadline deadline = Deadline.ofRequest(write.getTimeoutMs()).orEarlier(context.deadline());
       var pending = new PendingWrite(write, context.withDeadline(deadline), replyExecutor);
-      replies.set(i, follow(pending, replies.get(i), resolutions.get(i), FIRST_DELAY_MS));
+      replies.set(i, follow(pending, replies.get(i), resolutions.get(i), 0));
     }
     return replies;
   }
@@ -172,7 +174,7 @@ public record AliasResolver(AuthorizedKv api, Function<String, Optional<Alias>> 
    */
   @SuppressWarnings("FutureReturnValueIgnored") // The nested future is unwrapped.
   private CompletableFuture<WriteReply> follow(
-      PendingWrite write, CompletableFuture<WriteReply> attempt, Resolution used, long delayMs) {
+      PendingWrite write, CompletableFuture<WriteReply> attempt, Resolution used, long waitedMs) {
     return attempt
         .handle((reply, failure) -> {
           if (failure == null
@@ -188,12 +190,13 @@ public record AliasResolver(AuthorizedKv api, Function<String, Optional<Alias>> 
                   && e.error().getOutcome() == Outcome.NOT_APPLIED
                   && !used.isCurrent();
           if ((failure != null && !outdated)
-              || delayMs > MAX_DELAY_MS
+              || waitedMs >= MAX_WAIT_MS
               || write.context.deadline().remaining().compareTo(MIN_ATTEMPT_TIME) < 0) {
             return CompletableFuture.<WriteReply>failedFuture(used.explain(error, write.context));
           }
+          long delayMs = Math.min(waitedMs + FIRST_DELAY_MS, MAX_DELAY_MS);
           return pause(used, delayMs, write.replyExecutor)
-              .thenCompose(_ -> retry(write, 2 * delayMs));
+              .thenCompose(_ -> retry(write, waitedMs + delayMs));
         })
         .thenCompose(Function.identity());
   }
@@ -209,11 +212,11 @@ public record AliasResolver(AuthorizedKv api, Function<String, Optional<Alias>> 
     return AsyncCalls.callOn(later, () -> pause(used, delayMs - POLL_MS, executor));
   }
 
-  private CompletableFuture<WriteReply> retry(PendingWrite write, long delayMs) {
+  private CompletableFuture<WriteReply> retry(PendingWrite write, long waitedMs) {
     var resolution = new Resolution();
     List<WriteRequest> resolved = List.of(resolve(write.request, resolution));
     var attempt = api.writeAll(resolved, write.context, write.replyExecutor).getFirst();
-    return follow(write, attempt, resolution, delayMs);
+    return follow(write, attempt, resolution, waitedMs);
   }
 
   @Override
