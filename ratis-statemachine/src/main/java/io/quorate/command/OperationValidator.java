@@ -48,6 +48,9 @@ public final class OperationValidator {
   private static final int VERSION_2_KEY_BYTES = 4096;
   private static final int VERSION_2_TRANSACTION_OPERATIONS = 512;
 
+  /** Far enough from an overflow that no number of later writes reaches one. */
+  private static final long MAX_COPIED_VERSION = 1L << 53;
+
   /** Whether the operation is served from a snapshot instead of being logged. */
   private final boolean readOnly;
 
@@ -101,7 +104,8 @@ public final class OperationValidator {
     }
     int size = operation.getSerializedSize();
     if (!operation.hasTransaction() && size <= VERSION_2_KEY_BYTES) {
-      return operation.getLeaseGrant().getTtlMs() > Limits.LEASE_TTL_MAX_MS;
+      return operation.getLeaseGrant().getTtlMs() > Limits.LEASE_TTL_MAX_MS
+          || setsVersions(operation);
     }
     var keys = new ArrayList<ByteString>();
     OperationInfo.steps(operation).forEach(step -> keys.addAll(OperationInfo.of(step).keys()));
@@ -113,8 +117,13 @@ public final class OperationValidator {
           List.of(compare.getKey(), compare.getEnd(), compare.getDocument().getCompare().getKey()));
     }
     return keys.stream().anyMatch(key -> key.size() > VERSION_2_KEY_BYTES)
+        || OperationInfo.steps(operation).stream().anyMatch(OperationValidator::setsVersions)
         || count(operation.getTransaction()) > VERSION_2_TRANSACTION_OPERATIONS
         || (operation.hasTransaction() && size > Limits.TRANSACTION_BYTES);
+  }
+
+  private static boolean setsVersions(Operation step) {
+    return step.getPutDocuments().getVersionsCount() > 0;
   }
 
   private static int count(Transaction transaction) {
@@ -528,6 +537,12 @@ public final class OperationValidator {
     List<Document> normalized =
         put.getDocumentsList().stream().map(DocumentValidator::normalize).toList();
     checkBatch(normalized.size(), normalized.stream().mapToInt(Document::getSerializedSize).sum());
+    if ((put.getVersionsCount() > 0 && put.getVersionsCount() != normalized.size())
+        || put.getVersionsList().stream()
+            .anyMatch(version -> version < 1 || version > MAX_COPIED_VERSION)) {
+      throw new InvalidCommandException(
+          "versions must be empty, or have a number from 1 to 2^53 for each document");
+    }
     if (!PreconditionCheck.isNone(put.getPrecondition())) {
       var ids = new HashSet<String>();
       for (Document document : normalized) {

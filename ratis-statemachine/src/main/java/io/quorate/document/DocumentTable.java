@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Applies the collection and document writes of one log entry. Only used by the apply thread.
  *
- * <p>A document is created at version 1, and every put increments the version.
+ * <p>A document is created at version 1, and every put increments the version, unless it gives one.
  */
 public final class DocumentTable {
   /**
@@ -239,9 +239,19 @@ public final class DocumentTable {
       }
       DocumentRecord old = DocumentRecord.find(batch, collection.keyOf(document.getId()));
       Hash128 vector = DistinctVectors.hash(collection, document.getVectorList());
-      DocumentRecord written =
-          write(collection, document, false, old, writeVector(collection, document, old), vector);
-      versions.add(written.version());
+      long version =
+          put.getVersionsCount() > 0
+              ? put.getVersions(versions.size())
+              : old == null ? 1 : old.version() + 1;
+      write(
+          collection,
+          document,
+          version,
+          false,
+          old,
+          writeVector(collection, document, old),
+          vector);
+      versions.add(version);
       created += old == null ? 1 : 0;
     }
     count(collection, versions.size(), created);
@@ -277,9 +287,10 @@ public final class DocumentTable {
   }
 
   /** Writes a document, except for its vector record. See {@link DocumentRecord} for the hashes. */
-  private DocumentRecord write(
+  private void write(
       StoredCollection collection,
       Document document,
+      long version,
       boolean partial,
       @Nullable DocumentRecord old,
       Hash128 vectorHash,
@@ -288,7 +299,7 @@ public final class DocumentTable {
     Hash128 vectorBefore = old == null ? Hash128.ZERO : old.vector();
     var record =
         new DocumentRecord(
-            old == null ? 1 : old.version() + 1,
+            version,
             batch.revision(),
             old == null ? batch.revision() : old.createRevision(),
             vectorHash,
@@ -308,7 +319,6 @@ public final class DocumentTable {
         partial,
         vectorBefore,
         vector);
-    return record;
   }
 
   /** Updates the mapping from vector hashes to document IDs. */
@@ -389,8 +399,15 @@ public final class DocumentTable {
       if (rejection != null) {
         return rejection;
       }
-      versions.add(
-          write(collection, document.build(), true, old, old.vectorHash(), old.vector()).version());
+      versions.add(old.version() + 1);
+      write(
+          collection,
+          document.build(),
+          versions.getLast(),
+          true,
+          old,
+          old.vectorHash(),
+          old.vector());
     }
     count(collection, versions.size(), 0);
     return OperationResult.newBuilder()

@@ -2,11 +2,13 @@ package io.quorate.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.TextFormat;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
+import io.quorate.command.InvalidCommandException;
 import io.quorate.command.Limits;
 import io.quorate.command.ProposedCommand;
 import io.quorate.proto.v1.ErrorCode;
@@ -65,6 +67,19 @@ class AliasTest {
 
   private long fence() {
     return accept("fence_collection { name: 'a' ttl_ms: 100 }").getCollection().getFence();
+  }
+
+  @Test
+  void aPutMayGiveTheVersionsOfItsDocuments() {
+    String copy = PUT.replace("} }", "} versions: %s }");
+    assertEquals(3, parse(copy.formatted("7")).minEntryVersion());
+    assertEquals(
+        3, parse("transaction { then { " + copy.formatted("7") + " } }").minEntryVersion());
+    assertEquals(7, accept(copy.formatted("7")).getPutDocuments().getVersions(0));
+    assertEquals(8, accept(PUT).getPutDocuments().getVersions(0));
+    for (String invalid : List.of("0", "[1, 2]", "9007199254740993", "18446744073709551615")) {
+      assertThrows(InvalidCommandException.class, () -> parse(copy.formatted(invalid)));
+    }
   }
 
   @Test
