@@ -26,6 +26,7 @@ import io.quorate.client.NotFoundException;
 import io.quorate.client.Op;
 import io.quorate.client.Permission;
 import io.quorate.client.PermissionDeniedException;
+import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.SearchOptions;
@@ -329,7 +330,7 @@ class AliasIT {
     run(
         ExitCode.OK,
         "collection reindex ALIAS SECOND --text-field text --language english --alias ALIAS");
-    assertEquals(embedded, embedder.embedded("a-4"));
+    assertEquals(embedded + 1, embedder.embedded("a-4"), "only the test before the switch");
     assertArrayEquals(new float[] {1, 2, 3, 4}, docs.get("own").orElseThrow().vector());
     assertEquals(1, docs.search("ones", 5).hits().size());
 
@@ -361,6 +362,49 @@ class AliasIT {
     assertContains(
         "would be replaced",
         run(ExitCode.REFUSED, "collection reindex SECOND FIRST --alias ALIAS --resume"));
+  }
+
+  @Test
+  void aVersionFromBeforeTheSwitchMatchesOnlyIfItIsCurrent() {
+    run(ExitCode.OK, "collection reindex FIRST SECOND --model b-4");
+    docs.upsert(text("1", "one"));
+    docs.upsert(text("3", "old"));
+    docs.upsert(text("3", "new"));
+
+    run(ExitCode.OK, "collection reindex FIRST SECOND --alias ALIAS --resume");
+
+    for (String id : List.of("1", "3")) {
+      assertThrows(PreconditionFailedException.class, () -> docs.replace(text(id, "stale"), 1));
+      assertEquals(List.of(3L), docs.replace(text(id, "current"), 2).versions());
+    }
+  }
+
+  @Test
+  void anAliasIsNotSwitchedToAnEmbedderThatFails() {
+    assertContains(
+        "cannot be reached",
+        run(
+            ExitCode.FAILED,
+            "collection reindex FIRST SECOND --alias ALIAS --embedder http://127.0.0.1:1/"));
+    assertEquals(first, docs.describe().orElseThrow().name());
+  }
+
+  @Test
+  void aSourceThatIsCreatedAgainStopsTheCommand() throws Exception {
+    var hold = embedder.hold("one");
+    var command =
+        CompletableFuture.supplyAsync(
+            () -> run(ExitCode.FAILED, "collection reindex FIRST SECOND --model b-4 --alias ALIAS"),
+            Thread::startVirtualThread);
+    hold.arrived().join();
+    client.dropAlias(alias);
+    client.collection(first).drop();
+    client.collection(first).create(embedder.options("a-4"));
+    client.setAlias(alias, first);
+    hold.release();
+
+    assertContains("was dropped", command.get());
+    assertEquals(first, docs.describe().orElseThrow().name());
   }
 
   @Test

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.common.collect.Maps;
 import io.quorate.chaos.Clusters;
+import io.quorate.chaos.InProcessCli;
 import io.quorate.chaos.Tier;
 import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.Cluster;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -71,6 +73,34 @@ class ReindexIT {
   @Tag(Tier.CONSENSUS)
   void movesAHundredThousandDocuments() throws Exception {
     move(Cluster.named("reindex-large"), 100_000);
+  }
+
+  @Test
+  void aRestoreDuringTheCopyStartsAnotherComparison() throws Exception {
+    Cluster cluster = clusters.start(Cluster.named("reindex-restore").inProcess());
+    var environment = Map.of("QUORATE_ENDPOINTS", cluster.leader().address());
+    String repository = cluster.directory().resolve("backups").toString();
+    QuorateClient client = cluster.client();
+    client.collection("a").create(embedder.options("a-4"));
+    client.collection("b").create(embedder.options("b-4"));
+    DocumentCollection source = client.collection("a").withServerEmbedding();
+    source.insert(Document.of("kept").with("text", "kept"));
+    InProcessCli.run(environment, "", "backup", "create", repository).expect(ExitCode.OK);
+    source.insert(Document.of("lost").with("text", "lost"));
+
+    var hold = embedder.hold("kept");
+    var command =
+        CompletableFuture.supplyAsync(
+            () -> InProcessCli.run(environment, "", "collection", "reindex", "a", "b"),
+            Thread::startVirtualThread);
+    hold.arrived().join();
+    InProcessCli.run(
+            environment, "", "backup", "restore", repository, "--in-place", "--accept-loss")
+        .expect(ExitCode.OK);
+    hold.release();
+
+    String output = command.get().expect(ExitCode.OK).out();
+    assertTrue(output.startsWith("b has 1 document:"), output);
   }
 
   private void move(ClusterBuilder builder, int count) throws Exception {

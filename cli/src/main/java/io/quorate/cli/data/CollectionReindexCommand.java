@@ -24,8 +24,9 @@ import picocli.CommandLine.Parameters;
     description = {
       "Copies a collection to one with another model or schema, and follows its changes. Documents"
           + " are embedded again if the model differs.",
-      "TARGET is created with the given options, and otherwise those of SOURCE. If it exists, it"
-          + " keeps its definition. SOURCE remains until you drop it."
+      "TARGET is created with the given options, and otherwise those of SOURCE; --index and"
+          + " --text-field replace the whole list. If TARGET exists, it keeps its definition."
+          + " SOURCE remains until you drop it."
     },
     footer = {
       "",
@@ -94,20 +95,21 @@ final class CollectionReindexCommand extends ClientCommand {
 
     var progress = new ProgressLog(terminal());
     var reindexer =
-        new Reindexer(
-            (ClientImpl) client, source.name(), targetName, vectors, window, timeout, progress);
+        new Reindexer((ClientImpl) client, source, targetName, vectors, window, timeout, progress);
     Reindexer.Result result;
     try (progress) {
       result = reindexer.run(alias);
     } catch (QuorateException | CommandFailure e) {
-      throw (e instanceof QuorateException failed ? CommandFailure.of(failed) : (CommandFailure) e)
-          .withContext(
-              "",
-              "To continue, repeat the command with --resume."
-                  + (existing == null && reindexer.written() == 0
-                      ? " To use other options, first run `quorate collection drop %s`."
-                          .formatted(targetName)
-                      : ""));
+      var failure =
+          e instanceof QuorateException failed ? CommandFailure.of(failed) : (CommandFailure) e;
+      if (failure.exitCode() == ExitCode.REFUSED) throw failure;
+      throw failure.withContext(
+          "",
+          "To continue, repeat the command with --resume."
+              + (existing == null && reindexer.written() == 0
+                  ? " To use other options, first run `quorate collection drop %s`."
+                      .formatted(targetName)
+                  : ""));
     }
     var others = source.aliases().stream().filter(other -> !other.equals(alias)).toList();
     if (alias != null && !others.isEmpty()) {
@@ -172,6 +174,13 @@ final class CollectionReindexCommand extends ClientCommand {
                   .add("seconds", seconds));
       return;
     }
+    if (alias != null && result.pause().isZero()) {
+      output()
+          .line(
+              "alias %s already refers to %s; nothing was compared or copied"
+                  .formatted(alias, targetName));
+      return;
+    }
     output()
         .line(
             "%s has %s: %,d written and %,d deleted in %.1f s"
@@ -183,8 +192,7 @@ final class CollectionReindexCommand extends ClientCommand {
                     seconds));
     if (alias == null) {
       output().note("later changes are not copied; repeat the command with --resume to copy them");
-    } else if (result.pause().isZero()) {
-      output().line("alias %s already refers to %s".formatted(alias, targetName));
+
     } else {
       output()
           .line(

@@ -9,6 +9,7 @@ import com.google.protobuf.ByteString;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.output.ProgressBar;
 import io.quorate.cli.output.ProgressLog;
+import io.quorate.client.CollectionInfo;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.Consistency;
 import io.quorate.client.CursorExpiredException;
@@ -21,9 +22,11 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.ResultTooLargeException;
 import io.quorate.client.RolledBackException;
 import io.quorate.client.SearchOptions;
+import io.quorate.client.SessionExpiredException;
 import io.quorate.client.Watch;
 import io.quorate.client.WatchEvent;
 import io.quorate.client.WriteConcern;
+import io.quorate.client.WriteLostException;
 import io.quorate.client.internal.ClientImpl;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.CollectionResult;
@@ -129,6 +132,7 @@ final class Reindexer {
   private final ClientImpl client;
   private final Kv settings;
   private final String source;
+  private final long sourceCreateRevision;
   private final String target;
   private final Vectors vectors;
   private final int window;
@@ -146,7 +150,7 @@ final class Reindexer {
    */
   Reindexer(
       ClientImpl client,
-      String source,
+      CollectionInfo source,
       String target,
       Vectors vectors,
       int window,
@@ -159,7 +163,8 @@ final class Reindexer {
             .withConsistency(Consistency.LINEARIZABLE)
             .withWriteConcern(WriteConcern.COMMITTED)
             .withTimeout(timeout);
-    this.source = source;
+    this.source = source.name();
+    this.sourceCreateRevision = source.createRevision();
     this.target = target;
     this.vectors = vectors;
     this.window = window;
@@ -176,7 +181,11 @@ final class Reindexer {
         pass.catchUp(describe(source));
         var pause = alias == null ? Duration.ZERO : pass.switchAlias(alias);
         return new Result(written.get(), deleted.get(), pause);
-      } catch (CursorExpiredException | RolledBackException | NewEpochException e) {
+      } catch (CursorExpiredException
+          | RolledBackException
+          | WriteLostException
+          | SessionExpiredException
+          | NewEpochException e) {
         progress.note("comparing the collections again, because " + e.getMessage());
       }
     }
@@ -303,7 +312,8 @@ final class Reindexer {
     }
 
     private boolean isCopy(Document copy, Document original) {
-      return copy.getMetadata().equals(original.getMetadata())
+      return copy.getVersion() == original.getVersion()
+          && copy.getMetadata().equals(original.getMetadata())
           && switch (vectors) {
             case NONE -> !copy.getVectorOmitted();
             case COPY -> copy.getVectorList().equals(original.getVectorList());
@@ -359,6 +369,7 @@ final class Reindexer {
 
     /** Copies all changes that a description of the source includes. */
     void catchUp(Collection described) {
+      if (described.getCreateRevision() != sourceCreateRevision) throw dropped(source);
       var idle = Stopwatch.createStarted();
       while (followed < described.getDataRevision()) {
 
@@ -376,13 +387,15 @@ final class Reindexer {
     /** Switches the alias, and returns for how long the source was fenced. */
     Duration switchAlias(String alias) throws InterruptedException {
       awaitIndexes();
+      // If the vectors were copied, the target's embedder has not been used yet.
+      if (vectors == Vectors.COPY && definition.hasEmbedder()) testEmbedder();
       for (int attempt = 0; attempt < SWITCH_ATTEMPTS; attempt++) {
         var ttl = FIRST_FENCE.multipliedBy(1 + attempt / 3);
         progress.show("copying the last changes");
         var catchingUp = Stopwatch.createStarted();
         var described = describe(source);
         if (!described.getAliasesList().contains(alias)) {
-          throw CommandFailure.failed("alias %s no longer refers to %s".formatted(alias, source));
+          throw CommandFailure.refused("alias %s no longer refers to %s".formatted(alias, source));
         }
         catchUp(described);
         // The changes that arrived meanwhile will take about as long.
@@ -510,7 +523,8 @@ final class Reindexer {
             Lists.partition(changes, (changes.size() + 1) / 2).forEach(this::write);
             return;
           }
-          var position = "document \"%s\": ".formatted(changes.getFirst().id);
+          var name = "document \"%s\"".formatted(changes.getFirst().id);
+          var position = String.valueOf(e.getMessage()).startsWith(name) ? "" : name + ": ";
           refusals = embedder && embedderWorks() ? refusals + 1 : 0;
           if (!embedder || refusals == MAX_REFUSALS) {
             throw CommandFailure.of(e)
@@ -536,13 +550,17 @@ final class Reindexer {
       }
     }
 
+    private void testEmbedder() {
+      var _ =
+          client
+              .collection(target)
+              .withTimeout(timeout)
+              .searchSimilar("test", SearchOptions.nearest(1));
+    }
+
     private boolean embedderWorks() {
       try {
-        var _ =
-            client
-                .collection(target)
-                .withTimeout(timeout)
-                .searchSimilar("test", SearchOptions.nearest(1));
+        testEmbedder();
         return true;
       } catch (EmbedderFailedException e) {
         return false;
@@ -562,7 +580,9 @@ final class Reindexer {
         // A document that has a vector but no text is rejected, so that it cannot lose its vector.
         boolean embeds =
             vectors == Vectors.EMBED && (hasText(original) || original.getVectorOmitted());
-        (embeds ? embedded : plain).addDocuments(original.toBuilder().clearVectorOmitted());
+        (embeds ? embedded : plain)
+            .addDocuments(original.toBuilder().clearVectorOmitted())
+            .addVersions(original.getVersion());
       }
       var transaction = Transaction.newBuilder();
       transaction
