@@ -1,5 +1,6 @@
 package io.quorate.bench.soak;
 
+import io.quorate.client.QuorateClient;
 import static io.quorate.bench.soak.SoakWorkload.requireEqual;
 
 import io.quorate.client.CollectionOptions;
@@ -21,7 +22,10 @@ import java.util.stream.IntStream;
  * deleted entry in a field index, and each replacement also in the vector and full-text indexes.
  */
 final class DocumentWorkload implements SoakWorkload {
-  private static final int DIMENSION = 64;
+  /** The name by which the workload uses its collection. */
+static final String ALIAS = "articles";
+
+private static final int DIMENSION = 64;
   private static final int DOCUMENTS = 5_000;
   private static final int BATCH = 2;
   private static final int HITS = 10;
@@ -33,7 +37,8 @@ final class DocumentWorkload implements SoakWorkload {
           .withIndexes("step")
           .withTextFields("text");
 
-  private final DocumentCollection collection;
+  private final QuorateClient client;
+private final DocumentCollection collection;
   private final Latencies latencies;
   private final SplittableRandom random;
 
@@ -42,8 +47,9 @@ final class DocumentWorkload implements SoakWorkload {
 
   private long step;
 
-  DocumentWorkload(DocumentCollection collection, Latencies latencies, SplittableRandom random) {
-    this.collection = collection;
+  DocumentWorkload(QuorateClient client, Latencies latencies, SplittableRandom random) {
+    this.client = client;
+this.collection = client.collection(ALIAS);
     this.latencies = latencies;
     this.random = random;
   }
@@ -55,7 +61,8 @@ final class DocumentWorkload implements SoakWorkload {
 
   @Override
   public void load() {
-    collection.create(OPTIONS);
+    client.collection(ALIAS + "-0").create(OPTIONS);
+client.setAlias(ALIAS, ALIAS + "-0");
     // Each batch counts as a step, so that few documents are the oldest.
     var all = new ArrayList<Document>();
     for (var first = 0; first < DOCUMENTS; first += BATCH) {

@@ -1,5 +1,6 @@
 package io.quorate.bench.soak;
 
+import io.quorate.chaos.fault.FaultInjectionPrivileges;
 import io.quorate.bench.measurement.BenchArguments;
 import io.quorate.bench.measurement.CpuTimes;
 import io.quorate.bench.measurement.MachineInfo;
@@ -131,7 +132,9 @@ public final class SoakRun {
     var rest = List.of(arguments).subList(1, arguments.length);
     var options = BenchArguments.orExit("bench/soak", () -> Options.parse(rest));
     ProgressLog.line("INFO: Seed: %d", options.seed());
-    try {
+ try {
+var missing = FaultInjectionPrivileges.missingForNetworks();
+if (missing.isPresent()) throw new AssertionError("cannot drop packets: " + missing.get());
       var repository = Files.createDirectories(directory.resolve("backups"));
       var builder = ProductionCluster.in(directory.resolve("cluster")).tls();
       SETTINGS.forEach(builder::set);
@@ -193,7 +196,7 @@ public final class SoakRun {
     return List.of(
         new EtcdWorkload(cluster.connect(measured.etcd(), admin), latencies),
         new OverwriteWorkload(client.kv(), latencies, random.split()),
-        new DocumentWorkload(client.collection("articles"), latencies, random.split()),
+        new DocumentWorkload(client, latencies, random.split()),
         new CollectionWorkload(client, 10, latencies, random.split()),
         new CollectionWorkload(client, 60, latencies, random.split()),
         new QueueWorkload(client.kv(), latencies),
@@ -290,7 +293,7 @@ public final class SoakRun {
       if (injected < faultMinutes.size()
           && sample >= faultMinutes.get(injected) * SAMPLES_PER_MINUTE) {
         var number = injected++;
-        fault = threads.submit(() -> faults.inject(number));
+        fault = threads.submit(() -> { faults.inject(number); return null; });
         tasks.add(fault);
       }
     }
