@@ -32,6 +32,8 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.Transaction;
 import io.quorate.client.WatchEvent;
+import io.quorate.client.internal.ClientImpl;
+import io.quorate.proto.v1.Operation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -303,6 +305,18 @@ class AliasIT {
     assertContains(
         "0 written and 1 deleted",
         run(ExitCode.OK, "collection reindex SECOND FIRST --alias ALIAS --resume"));
+  }
+
+  @Test
+  void settingVersionsNeedsTheAdminPermission() {
+    var writer = (ClientImpl) clientOf("writer", Grant.collection(Permission.WRITE, first));
+    var put = Operation.newBuilder();
+    put.getPutDocumentsBuilder()
+        .setCollection(first)
+        .addVersions(7)
+        .addDocumentsBuilder()
+        .setId("1");
+    assertFails(ErrorCode.PERMISSION_DENIED, "admin", () -> writer.write(writer.kv(), put.build()));
   }
 
   @Test

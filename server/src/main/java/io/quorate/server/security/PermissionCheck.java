@@ -174,6 +174,7 @@ record PermissionCheck(Identity caller) {
 
   private boolean putDocuments(PutDocuments put) {
     return collection(WRITE, put.getCollection())
+        && (put.getVersionsCount() == 0 || collection(ADMIN, put.getCollection()))
         && (!isConditional(put.getPrecondition()) || collection(READ, put.getCollection()));
   }
 
