@@ -3,6 +3,7 @@ package io.quorate.server.etcd;
 import static java.util.stream.Collectors.joining;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.admission.Admission;
 import io.quorate.server.admission.CallType;
 import io.quorate.server.api.Caller;
@@ -14,10 +15,11 @@ import io.quorate.server.security.Rule;
 import io.quorate.status.NodeState;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Serves etcd's version, metrics and health checks in etcd's formats. May block briefly. */
-record EtcdPages(Admission admission, NodeHealth health) {
+record EtcdPages(Admission admission, NodeHealth health, Supplier<NodeStatus> status) {
   private static final String JSON = "application/json";
   private static final String TEXT = "text/plain; charset=utf-8";
   private static final String SERIALIZABLE = "serializable_read";
@@ -54,7 +56,7 @@ record EtcdPages(Admission admission, NodeHealth health) {
 
   private Page health(List<String> query, Caller caller) {
     Optional<String> failure =
-        !query.contains("exclude=NOSPACE") && NodeState.of(health.status()) == NodeState.DISK_FULL
+        !query.contains("exclude=NOSPACE") && NodeState.of(status.get()) == NodeState.DISK_FULL
             ? Optional.of("ALARM NOSPACE")
             : check(query.contains("serializable=true") ? SERIALIZABLE : LINEARIZABLE, caller);
     var body =

@@ -62,7 +62,9 @@ public final class EtcdServer {
     this.errors = errors;
 
     this.health = health;
-    this.router = new EtcdRouter(this::open, new EtcdPages(admission, health));
+    this.router =
+        new EtcdRouter(
+            this::open, new EtcdPages(admission, health, NodeHealth.recent(health::status)));
     new EtcdKv(config).register(router);
     EtcdLeases.register(router);
     WatchMultiplexer.register(router, config.get(EtcdSettings.PROGRESS_NOTIFY_INTERVAL));

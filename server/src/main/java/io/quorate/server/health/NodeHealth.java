@@ -1,7 +1,10 @@
 package io.quorate.server.health;
 
+import com.google.common.base.Suppliers;
 import io.quorate.proto.v1.NodeStatus;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * Reports the node's health, status and metrics, even while it serves no clients. The methods must
@@ -36,6 +39,14 @@ public interface NodeHealth {
   String notServingMessage();
 
   NodeStatus status();
+
+  /**
+   * Reuses a status for 100 ms. It lists files, which callers without rights must not cause at
+   * will.
+   */
+  static Supplier<NodeStatus> recent(Supplier<NodeStatus> status) {
+    return Suppliers.memoizeWithExpiration(status::get, Duration.ofMillis(100));
+  }
 
   /** Returns the metrics in the Prometheus text format. */
   String metrics();

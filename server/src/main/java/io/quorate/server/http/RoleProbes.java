@@ -1,23 +1,21 @@
 package io.quorate.server.http;
 
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
-import com.google.common.base.Suppliers;
 import io.quorate.proto.v1.HealthFault;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.health.NodeHealth;
 import io.quorate.status.FaultKind;
 import io.quorate.status.NodeRole;
 import io.quorate.status.NodeState;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Tells a load balancer whether this node is the leader or a replica. Contacts no other node. */
 record RoleProbes(NodeHealth health, Supplier<NodeStatus> status) {
-  /** Reuses the status briefly, because it lists files and the probes need no credentials. */
+
   RoleProbes(NodeHealth health) {
-    this(health, Suppliers.memoizeWithExpiration(health::status, Duration.ofMillis(100)));
+    this(health, NodeHealth.recent(health::status));
   }
 
   record ReplicaQuery(

@@ -28,6 +28,7 @@ import io.quorate.server.config.SharedSettings;
 import io.quorate.server.config.WatchSettings;
 import io.quorate.server.etcd.EtcdMember;
 import io.quorate.server.health.MemberHealth;
+import io.quorate.server.health.NodeHealth;
 import io.quorate.server.peer.PeerRequestDispatcher;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.MajorityCommitPolicy;
@@ -297,7 +298,7 @@ public final class Group implements AutoCloseable {
         core.config,
         core.memberCache::isWitness,
         core::hasLeader,
-        this::status,
+        NodeHealth.recent(this::status),
         storage::startCompaction,
         core.metrics.etcdCalls());
   }
