@@ -10,7 +10,10 @@ public final class DroppedPackets implements AutoCloseable {
   private DroppedPackets(int port, String condition) {
     Shell.script(
         "nft 'table inet dropped { chain in { type filter hook input priority -10; tcp dport "
-            + port + " " + condition + " drop; }; }'");
+            + port
+            + " "
+            + condition
+            + " drop; }; }'");
   }
 
   /** Discards all packets, as a firewall does. */

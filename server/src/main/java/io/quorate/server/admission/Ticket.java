@@ -40,14 +40,16 @@ public final class Ticket implements AutoCloseable {
     this.process = process;
     this.type = type;
     this.caller = caller;
+    // A new connection must not give an anonymous caller another share.
     this.client =
-        caller.client().with(Objects.requireNonNullElse(type.priority(), Priority.NORMAL));
+        (type.rule() == Rule.PUBLIC ? caller.host() : caller.client())
+            .with(Objects.requireNonNullElse(type.priority(), Priority.NORMAL));
   }
 
   void count(@Nullable ClientLimiter limiter) {
     if (limiter != null) {
       try {
-        ofNode = limiter.acquire(type.rule() == Rule.PUBLIC ? caller.host() : client);
+        ofNode = limiter.acquire(client);
       } catch (LimitExceededException e) {
         if (type.priority() != null) {
           throw e;
@@ -145,12 +147,20 @@ public final class Ticket implements AutoCloseable {
     return type;
   }
 
-  /** Stops counting the call. Idempotent. */
-  @Override
-  public void close() {
+  /**
+   * Stops counting the call toward its user's limit. It counts toward the node's until the ticket
+   * is closed, because a client that does not read its reply keeps it in the heap. Idempotent.
+   */
+  public void onReplied() {
     closed = true;
     revocation.close();
     ofUser.close();
+  }
+
+  /** Stops counting the call. Idempotent. */
+  @Override
+  public void close() {
+    onReplied();
     if (ofNode != null) {
       ofNode.close();
     }

@@ -57,7 +57,7 @@ record AuthorizationInterceptor(
   private static final Map<String, CallType> TYPES =
       Maps.uniqueIndex(
           List.of(
-              type(HealthGrpc.getCheckMethod(), PUBLIC, Kind.PROBE, NORMAL),
+              type(HealthGrpc.getCheckMethod(), PUBLIC, Kind.UNARY, NORMAL),
               type(HealthGrpc.getWatchMethod(), PUBLIC, Kind.WATCH, NORMAL),
               type(getServerReflectionInfoMethod(), AUTHENTICATED, Kind.STREAM, NORMAL),
               type(LockGrpc.getAcquireMethod(), AUTHENTICATED, Kind.WAITING, URGENT),
@@ -104,6 +104,9 @@ record AuthorizationInterceptor(
       ticket = admission.admit(type, caller, ConnectionSlots.of(call)::acquire);
     } catch (RequestException e) {
       return GroupIdentityInterceptor.reject(call, errors, e);
+    }
+    if (ticket.type().rule() == PUBLIC) {
+      ConnectionLimiter.onPublicCall(call, Context.current());
     }
     var authorized = new AuthorizedCall<>(call, admission.authorizer(), errors, ticket);
     return Contexts.interceptCall(

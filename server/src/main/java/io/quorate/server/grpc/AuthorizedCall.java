@@ -69,7 +69,7 @@ final class AuthorizedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     }
     closed = true;
     revoked = true;
-    ticket.close();
+    ticket.onReplied();
     // Writes that are in flight may still be applied, and a waiter may have joined its queue.
     boolean mayBeApplied = type == MethodType.UNARY ? started : !type.clientSendsOneMessage();
     var error = reason.withOutcome(mayBeApplied ? Outcome.UNKNOWN : Outcome.NOT_APPLIED);
@@ -101,7 +101,7 @@ final class AuthorizedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
       return;
     }
     closed = true;
-    ticket.close();
+    ticket.onReplied();
     if (status.isOk()) {
       result.complete(null);
     } else if (rule.isAdmin()) {

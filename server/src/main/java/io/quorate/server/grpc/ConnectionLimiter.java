@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.Attributes;
+import io.grpc.Context;
 import io.grpc.Grpc;
 import io.grpc.ServerCall;
 import io.grpc.netty.shaded.io.grpc.netty.GrpcHttp2ConnectionHandler;
@@ -16,14 +17,17 @@ import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.channel.ChannelPipeline;
 import io.grpc.netty.shaded.io.netty.channel.socket.SocketChannel;
 import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Error;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import io.grpc.netty.shaded.io.netty.util.AsciiString;
 import io.quorate.server.admission.FileDescriptorBudget;
+import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.rpc.GrpcTls;
 import io.quorate.server.rpc.HttpSocket;
 import io.quorate.server.security.PortGuard;
@@ -33,11 +37,11 @@ import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -50,7 +54,8 @@ import org.jspecify.annotations.Nullable;
  * client has sent data. {@code RatisConnectionLimiter} does the same for the Raft port.
  *
  * <p>At the connection limit, a new connection replaces the one that has had no open call for the
- * longest time. Refusing it instead would lock out members and operators.
+ * longest time. Calls that need no credentials are disregarded. Refusing it instead would lock out
+ * members and operators.
  *
  * <p>A port that also serves HTTP/1.1 tells the protocols apart by their first decrypted bytes.
  */
@@ -58,7 +63,8 @@ final class ConnectionLimiter implements ProtocolNegotiator {
   /** The idle connections that may exceed the limit, so that new ones have time to start a call. */
   private static final int SPARE_CONNECTIONS = 64;
 
-  private static final Attributes.Key<Runnable> CLOSER = Attributes.Key.create("closer");
+  private static final Attributes.Key<NewConnectionHandler> HANDLER =
+      Attributes.Key.create("handler");
   private static final ByteBuffer HTTP2_PREFACE_START = US_ASCII.encode("PRI");
 
   private static final String HTTP_TLS_REQUIRED =
@@ -162,7 +168,19 @@ final class ConnectionLimiter implements ProtocolNegotiator {
 
   /** Returns the action that closes the socket of a call on etcd's port. */
   static Runnable closerOf(ServerCall<?, ?> call) {
-    return Objects.requireNonNullElse(call.getAttributes().get(CLOSER), () -> {});
+    NewConnectionHandler handler = call.getAttributes().get(HANDLER);
+    return handler == null ? () -> {} : handler.close;
+  }
+
+  /**
+   * Lets a call's connection be replaced in spite of that call, because it needs no credentials.
+   */
+  static void onPublicCall(ServerCall<?, ?> call, Context context) {
+    NewConnectionHandler handler = call.getAttributes().get(HANDLER);
+    if (handler != null) {
+      handler.countPublicCalls(1);
+      context.addListener(_ -> handler.countPublicCalls(-1), Runnable::run);
+    }
   }
 
   @Override
@@ -187,6 +205,8 @@ final class ConnectionLimiter implements ProtocolNegotiator {
   private final class NewConnectionHandler extends ChannelInboundHandlerAdapter {
     private final GrpcHttp2ConnectionHandler grpc;
     private Runnable close = () -> {};
+    private Executor eventLoop = Runnable::run;
+    private int publicCalls;
     private @Nullable Future<?> timeout;
 
     // Netty calls handlerAdded, which assigns this field, before any other method.
@@ -194,7 +214,7 @@ final class ConnectionLimiter implements ProtocolNegotiator {
     private PortGuard.Connection connection;
 
     /** The event that starts gRPC's negotiation, while it is held back until the first byte. */
-    private @Nullable Object negotiation;
+    private @Nullable ProtocolNegotiationEvent negotiation;
 
     NewConnectionHandler(GrpcHttp2ConnectionHandler grpc) {
       this.grpc = grpc;
@@ -203,6 +223,7 @@ final class ConnectionLimiter implements ProtocolNegotiator {
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
       AcceptThrottle.install(context.channel());
+      eventLoop = context.executor();
       // Closing through this context bypasses gRPC's handlers, which would start a graceful
       // shutdown and wait for the client.
       close =
@@ -217,7 +238,7 @@ final class ConnectionLimiter implements ProtocolNegotiator {
       } else {
         start(context, plaintext);
       }
-      grpc.connection().addListener(new CallListener());
+      grpc.connection().addListener(new CallListener(context.pipeline()));
       own.add(close);
       connections.onOpened(close).ifPresent(Runnable::run);
       files.onAccepted(FileDescriptorBudget.Caller.CLIENT, close);
@@ -235,10 +256,12 @@ final class ConnectionLimiter implements ProtocolNegotiator {
 
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
-      if (waitsForClient() && event instanceof ProtocolNegotiationEvent) {
-        negotiation = event;
-      } else {
+      if (!(event instanceof ProtocolNegotiationEvent started)) {
         context.fireUserEventTriggered(event);
+      } else if (waitsForClient()) {
+        negotiation = started;
+      } else {
+        negotiate(context, started);
       }
     }
 
@@ -276,12 +299,28 @@ final class ConnectionLimiter implements ProtocolNegotiator {
     private void start(ChannelHandlerContext context, ProtocolNegotiator protocol) {
       context.pipeline().addAfter(context.name(), null, protocol.newHandler(grpc));
       if (negotiation != null) {
-        var event = (ProtocolNegotiationEvent) negotiation;
-        var attributes = InternalProtocolNegotiationEvent.getAttributes(event).toBuilder();
-        context.fireUserEventTriggered(
-            InternalProtocolNegotiationEvent.withAttributes(
-                event, attributes.set(CLOSER, close).build()));
+        negotiate(context, negotiation);
       }
+    }
+
+    private void negotiate(ChannelHandlerContext context, ProtocolNegotiationEvent event) {
+      var attributes = InternalProtocolNegotiationEvent.getAttributes(event).toBuilder();
+      context.fireUserEventTriggered(
+          InternalProtocolNegotiationEvent.withAttributes(
+              event, attributes.set(HANDLER, this).build()));
+    }
+
+    private void countPublicCalls(int change) {
+      AsyncCalls.executeOrRun(
+          eventLoop,
+          () -> {
+            publicCalls += change;
+            updateIdle();
+          });
+    }
+
+    private void updateIdle() {
+      connections.setIdle(close, grpc.connection().numActiveStreams() <= publicCalls);
     }
 
     private void startTls(ChannelHandlerContext context) {
@@ -361,6 +400,31 @@ final class ConnectionLimiter implements ProtocolNegotiator {
     }
 
     private final class CallListener extends Http2ConnectionAdapter {
+      private final ChannelPipeline pipeline;
+
+      CallListener(ChannelPipeline pipeline) {
+        this.pipeline = pipeline;
+      }
+
+      /**
+       * Resets a stream whose call has ended (RFC 9113, section 8.1). gRPC would keep it until the
+       * client ends its side, and no limit counts it.
+       */
+      @Override
+      public void onStreamHalfClosed(Http2Stream stream) {
+        if (stream.state() == Http2Stream.State.HALF_CLOSED_LOCAL) {
+          eventLoop.execute(() -> {
+            ChannelHandlerContext context = pipeline.context(grpc);
+            if (context != null && stream.state() == Http2Stream.State.HALF_CLOSED_LOCAL) {
+              var _ =
+                  grpc.resetStream(
+                      context, stream.id(), Http2Error.NO_ERROR.code(), context.newPromise());
+              context.flush();
+            }
+          });
+        }
+      }
+
       @Override
       public void onStreamActive(Http2Stream stream) {
         connections.setIdle(close, false);
@@ -368,7 +432,7 @@ final class ConnectionLimiter implements ProtocolNegotiator {
 
       @Override
       public void onStreamClosed(Http2Stream stream) {
-        connections.setIdle(close, grpc.connection().numActiveStreams() == 0);
+        updateIdle();
       }
     }
   }

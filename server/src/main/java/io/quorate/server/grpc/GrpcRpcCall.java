@@ -24,6 +24,7 @@ import io.quorate.server.rpc.RpcCall;
 import io.quorate.server.rpc.RpcException;
 import io.quorate.server.rpc.RpcMethod;
 import io.quorate.server.rpc.RpcStream;
+import io.quorate.server.security.Rule;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -49,8 +50,12 @@ final class GrpcRpcCall extends RpcCall {
   private static final int SMALL_RESPONSE_BYTES = 8 << 10;
 
   private final ServerCall<ByteString, Object> call;
-  private final Metadata headers;
+
+  /** The headers, until the call has been opened. No limit counts them. */
+  private Metadata headers;
+
   private final Context context = Context.current();
+  private final CompletableFuture<Void> streamClosed = new CompletableFuture<>();
   private final @Nullable SendBudget budget;
 
   /** Holds a unary reply until it is sent. Streams use the {@link #budget} instead. */
@@ -108,11 +113,10 @@ final class GrpcRpcCall extends RpcCall {
         };
     return ServerMethodDefinition.create(
         descriptor.toBuilder(RequestDecoder.ENCODED, responses).build(),
-        (call, _) -> {
+        (call, headers) -> {
           Ticket ticket = AuthorizationInterceptor.TICKET.get();
           var method = new RpcMethod(ticket.type(), prototype, false, true, maxRequestBytes, open);
-          // The headers are not needed, and a watch would keep them for as long as it is open.
-          var rpc = new GrpcRpcCall(method, call, new Metadata());
+          var rpc = new GrpcRpcCall(method, call, headers);
           rpc.ticket = ticket;
           return rpc.open();
         });
@@ -128,6 +132,7 @@ final class GrpcRpcCall extends RpcCall {
       call.setOnReadyThreshold(READY_THRESHOLD_BYTES);
     }
     method.open().accept(this);
+    headers = new Metadata();
     return new ServerCall.Listener<>() {
       @Override
       public void onMessage(ByteString message) {
@@ -156,6 +161,7 @@ final class GrpcRpcCall extends RpcCall {
       public void onComplete() {
         closed = true;
         task.signalInline();
+        streamClosed.complete(null);
       }
     };
   }
@@ -191,6 +197,14 @@ final class GrpcRpcCall extends RpcCall {
   @Override
   protected void onAdmitted() {
     InboundMemoryLimit.onExceeded(context, ticket().client(), this::fail);
+    if (method.type().rule() == Rule.PUBLIC) {
+      ConnectionLimiter.onPublicCall(call, context);
+    }
+  }
+
+  @Override
+  protected CompletableFuture<?> released() {
+    return CompletableFuture.allOf(ended(), streamClosed);
   }
 
   @Override

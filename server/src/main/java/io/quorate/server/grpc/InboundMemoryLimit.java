@@ -9,6 +9,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
+import io.grpc.internal.GrpcUtil;
 import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.v1.SnapshotsGrpc;
@@ -48,6 +49,8 @@ final class InboundMemoryLimit extends ServerStreamTracer {
     return new Factory() {
       @Override
       public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+        // gRPC would keep this header with the call, and responses are never compressed.
+        headers.discardAll(GrpcUtil.MESSAGE_ACCEPT_ENCODING_KEY);
         return NODE_SERVICES.contains(
                 String.valueOf(MethodDescriptor.extractFullServiceName(method)))
             ? new ServerStreamTracer() {}

@@ -9,6 +9,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.Status;
 import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.MetadataUtils;
 import io.quorate.proto.internal.v1.DelegatedCaller;
@@ -31,6 +32,9 @@ public final class CallerInterceptor implements ServerInterceptor {
           "quorate-caller-bin",
           ProtoUtils.metadataMarshaller(DelegatedCaller.getDefaultInstance()));
   private static final Context.Key<Caller> CALLER = Context.key("caller");
+
+  /** The longest host name, and a port. */
+  private static final int MAX_AUTHORITY_LENGTH = 260;
 
   private final TransportSecurity security;
 
@@ -63,6 +67,13 @@ public final class CallerInterceptor implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    // gRPC keeps the authority with the call, and no limit counts it.
+    if (String.valueOf(call.getAuthority()).length() > MAX_AUTHORITY_LENGTH) {
+      call.close(
+          Status.INVALID_ARGUMENT.withDescription("the :authority header is too long"),
+          new Metadata());
+      return new ServerCall.Listener<>() {};
+    }
     String remote = String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
     String address = remote.startsWith("/") ? remote.substring(1) : remote;
     Credentials connection =

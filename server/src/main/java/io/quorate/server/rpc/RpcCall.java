@@ -69,7 +69,10 @@ public abstract class RpcCall {
   /** Returns the client's deadline for the whole call, or null if it has none. */
   public abstract @Nullable Deadline deadline();
 
-  /** Returns an entry of the call's metadata, given its name in lowercase. */
+  /**
+   * Returns an entry of the call's metadata, given its name in lowercase, while the call is being
+   * opened.
+   */
   public abstract @Nullable String metadata(String name);
 
   public abstract boolean isEncrypted();
@@ -103,6 +106,11 @@ public abstract class RpcCall {
 
   /** Ends the call, successfully if the error is null. Runs once, even if the client has left. */
   protected abstract void finish(@Nullable RpcException error);
+
+  /** Returns a future that completes when the call has ended, and the transport has released it. */
+  protected CompletableFuture<?> released() {
+    return ended;
+  }
 
   protected void step() {
     if (ended.isDone()) {
@@ -250,7 +258,8 @@ public abstract class RpcCall {
   public final void admit(Admission admission, Caller unverified) {
     Ticket admitted = admission.admit(method.type(), unverified, this::admitConnection);
     ticket = admitted;
-    AsyncCalls.whenDone(ended, (_, _) -> admitted.close());
+    AsyncCalls.whenDone(ended, (_, _) -> admitted.onReplied());
+    AsyncCalls.whenDone(released(), (_, _) -> admitted.close());
     admitted.onRevoked(this::fail);
     onAdmitted();
   }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.grpc.ConnectivityState;
 import io.grpc.Server;
 import io.grpc.health.v1.HealthCheckRequest;
@@ -27,6 +28,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,6 +41,15 @@ import org.junit.jupiter.api.Test;
 class ConnectionLimiterTest {
   private static final String PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
   private static final String NO_SETTINGS = "\0\0\0\4\0\0\0\0\0";
+
+  // The types and flags of HTTP/2 frames.
+  private static final int DATA = 0;
+  private static final int HEADERS = 1;
+  private static final int RST_STREAM = 3;
+  private static final int SETTINGS = 4;
+  private static final int ACK = 1;
+  private static final int END_STREAM = 1;
+  private static final int END_HEADERS = 4;
 
   private final AtomicLong open = new AtomicLong();
   private final AtomicLong nanos = new AtomicLong();
@@ -151,6 +162,9 @@ class ConnectionLimiterTest {
               .build();
       try {
         var _ = HealthGrpc.newBlockingStub(idle).check(HealthCheckRequest.getDefaultInstance());
+        // A call that needs no credentials does not protect its connection.
+        var _ =
+            HealthGrpc.newBlockingStub(idle).watch(HealthCheckRequest.getDefaultInstance()).next();
         while (sockets.size() < 100) {
           sockets.add(connect(node.grpcServer.port()));
           handshake(sockets.getLast());
@@ -169,6 +183,37 @@ class ConnectionLimiterTest {
   }
 
   @Test
+  void resetsTheStreamOfARefusedCallThatTheClientLeavesOpen() throws IOException {
+    try (var node = new TestGrpcServer();
+        var client = connect(node.grpcServer.port())) {
+      handshake(client);
+      send(client, HEADERS, END_HEADERS, 1, headersOf("/no.Such/Method"));
+      awaitFrame(client, RST_STREAM, 0);
+    }
+  }
+
+  @Test
+  void repliesThatAreNotReadCountAsOpenCalls() throws IOException {
+    var tenCalls = resources(10 * 8 * (3 << 10), Long.MAX_VALUE);
+    try (var node = new TestGrpcServer(new ClientLimits(100, 100), tenCalls);
+        var client = connect(node.grpcServer.port())) {
+      handshake(client);
+      byte[] closedWindow = {0, 4, 0, 0, 0, 0};
+      send(client, SETTINGS, 0, 0, closedWindow);
+      int calls = 0;
+      // A refusal has no message, so it is the only response that can end.
+      for (int flags = 0; (flags & END_STREAM) == 0; calls++) {
+        assertTrue(calls <= 20, "no call was refused");
+        send(
+            client, HEADERS, END_HEADERS, 2 * calls + 1, headersOf("/grpc.health.v1.Health/Check"));
+        send(client, DATA, END_STREAM, 2 * calls + 1, new byte[5]);
+        flags = awaitFrame(client, HEADERS, 0);
+      }
+      assertTrue(calls > 1);
+    }
+  }
+
+  @Test
   void theHeapAndTheFileDescriptorsLowerTheLimit() {
     var configured = new ClientLimits(1_000_000, 1_000_000);
     assertEquals(new ClientLimits(49, 50), affordable(configured, 100));
@@ -177,18 +222,21 @@ class ConnectionLimiterTest {
   }
 
   private static ClientLimits affordable(ClientLimits configured, long fileDescriptors) {
-    var usual = ProcessResources.unshared();
-    var process =
-        new ProcessResources(
-            usual.heapBytes(),
-            usual.monitor(),
-            usual.requests(),
-            usual.largeReplies(),
-            usual.grpcBuffers(),
-            usual.httpBuffers(),
-            usual.unsentEvents(),
-            new FileDescriptorBudget(() -> fileDescriptors, () -> 0, System::nanoTime));
+    var process = resources(ProcessResources.unshared().heapBytes(), fileDescriptors);
     return new Admission(Authorizer.DISABLED, process, configured).grpcConnections();
+  }
+
+  private static ProcessResources resources(long heapBytes, long fileDescriptors) {
+    var usual = ProcessResources.unshared();
+    return new ProcessResources(
+        heapBytes,
+        usual.monitor(),
+        usual.requests(),
+        usual.largeReplies(),
+        usual.grpcBuffers(),
+        usual.httpBuffers(),
+        usual.unsentEvents(),
+        new FileDescriptorBudget(() -> fileDescriptors, () -> 0, System::nanoTime));
   }
 
   private Socket connect() throws IOException {
@@ -206,14 +254,49 @@ class ConnectionLimiterTest {
     awaitSettingsAck(socket);
   }
 
-  /** Reads HTTP/2 frames until the server acknowledges the client's SETTINGS frame. */
   private static void awaitSettingsAck(Socket socket) throws IOException {
+    awaitFrame(socket, SETTINGS, ACK);
+  }
+
+  /** Reads HTTP/2 frames until one has the given type and flags, and returns all of its flags. */
+  @CanIgnoreReturnValue
+  private static int awaitFrame(Socket socket, int type, int flags) throws IOException {
     byte[] header;
     do {
       header = socket.getInputStream().readNBytes(9);
       assertEquals(9, header.length, "the server closed the connection");
       socket.getInputStream().skipNBytes((header[1] & 0xff) << 8 | (header[2] & 0xff));
-    } while (header[3] != 4 || header[4] != 1);
+    } while (header[3] != type || (header[4] & flags) != flags);
+    return header[4];
+  }
+
+  private static void send(Socket socket, int type, int flags, int stream, byte[] payload)
+      throws IOException {
+    var frame =
+        ByteBuffer.allocate(9 + payload.length)
+            .putInt(payload.length << 8 | type)
+            .put((byte) flags)
+            .putInt(stream)
+            .put(payload);
+    socket.getOutputStream().write(frame.array());
+  }
+
+  /** Encodes the headers of a gRPC call as HPACK literals. */
+  private static byte[] headersOf(String path) {
+    var block = new StringBuilder();
+    for (String header :
+        List.of(
+            ":method POST",
+            ":scheme http",
+            ":path " + path,
+            "content-type application/grpc",
+            "te trailers")) {
+      block.append('\0');
+      for (String text : header.split(" ", 2)) {
+        block.append((char) text.length()).append(text);
+      }
+    }
+    return block.toString().getBytes(US_ASCII);
   }
 
   private static void awaitClose(Socket socket) throws IOException {
