@@ -129,7 +129,9 @@ public final class ChangeLog {
   /** The changes made by the earlier operations of the current log entry. */
   private final List<Change> entryChanges = new ArrayList<>();
 
+  /** The size of {@link #pending}. It is outdated while that list is empty. */
   private long pendingBytes;
+
   private boolean dirty;
 
   /** Whether the store may have parts of a large operation that a crash or an error interrupted. */
@@ -314,6 +316,9 @@ public final class ChangeLog {
 
   private void add(Change.Builder change, int payloadBytes, Batch batch) {
     batch.budget().write(payloadBytes);
+    if (pending.isEmpty()) {
+      pendingBytes = 0;
+    }
     if (!batch.budget().isLarge()) {
       batch.onRollBack(pending::removeLast);
     } else if (pending.isEmpty()) {
@@ -405,7 +410,6 @@ public final class ChangeLog {
       append(change.build(), batch);
     }
     pending.clear();
-    pendingBytes = 0;
   }
 
   /**

@@ -617,6 +617,7 @@ final class CommandApplier {
             batch.budget().isLarge() && batch.budget().bytesWritten() > MAX_LARGE_PREVIOUS_BYTES;
       } else if (omitsPrevious && omittedRevision != batch.revision()) {
         omittedRevision = batch.revision();
+        batch.onRollBack(() -> omittedRevision = 0);
         HistoryBounds.startRecording(batch.revision(), batch);
       }
     }

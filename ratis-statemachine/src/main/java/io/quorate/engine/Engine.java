@@ -547,9 +547,12 @@ public final class Engine implements AutoCloseable {
 
   /**
    * Deletes the files of the change log that contain only trimmed changes, including those in level
-   * 0. Must not be called on the apply thread.
+   * 0, and the changes that rejected large operations have left behind. Must not be called on the
+   * apply thread.
    */
   public void dropTrimmedChanges() {
+    store.compact(
+        ColumnFamily.CHANGE, Keyspace.change(operations() + 1), Keyspace.change(Long.MAX_VALUE));
     store.moveOutOfLevel0(ColumnFamily.CHANGE, Keyspace.change(trimmedTo));
     store.dropFiles(ColumnFamily.CHANGE, Keyspace.change(trimmedTo));
   }

@@ -768,11 +768,16 @@ public final class RocksStore implements StateReader, AutoCloseable {
    * files do not overlap and are moved without being rewritten.
    */
   public void moveOutOfLevel0(ColumnFamily columnFamily, Bytes end) {
+    compact(columnFamily, Bytes.EMPTY, end);
+  }
+
+  /** Compacts the files that contain keys between two bounds, whatever the free disk space. */
+  public void compact(ColumnFamily columnFamily, Bytes start, Bytes end) {
     use(
-        "moving files",
+        "compacting files",
         database -> {
           try (var options = new CompactRangeOptions()) {
-            var range = new KeyRange(Bytes.EMPTY, end);
+            var range = new KeyRange(start, end);
             return compactRange(database, family(columnFamily), range, options);
           }
         });

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.common.collect.Lists;
+import com.google.protobuf.TextFormat;
 import io.quorate.Seeds;
 import io.quorate.TestOperations;
 import io.quorate.change.ChangeRecord;
@@ -16,11 +17,14 @@ import io.quorate.command.Entry;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Results;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.Replay;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -261,12 +265,73 @@ class LargeOperationTest extends EngineFixture {
     driver.run(new Command.Configure(0, 1L << 30, 0, 0, 0, 0).withFlags(false, true, true));
     Bytes value = Bytes.wrap(new byte[1 << 20]);
     fill(135, 3, i -> put(i, value, 0));
+    // A tentative put cannot be postponed, and gets the revision of the rejected delete.
+    var commands =
+        List.of(
+            ProposedCommand.of(transaction(List.of(DELETE_ALL, FAILING_PUT))),
+            ProposedCommand.of(put(0, value, 0)));
+    driver.engine.apply(
+        1, ++driver.index, new Entry(Entry.VERSION, driver.timeMs, 0, commands, true, 0));
+    try (StateView view = driver.engine.view()) {
+      assertEquals(view.revision(), view.oldestRevision());
+    }
+
     assertEquals(135, driver.run(DELETE_ALL).getDeleteRange().getDeleted());
     try (StateView view = driver.engine.view()) {
       assertTrue(view.changes(view.operations() - 20, 1).getFirst().change().hasPrevious());
       assertFalse(view.changes(view.operations(), 1).getFirst().change().hasPrevious());
       assertEquals(view.revision(), view.oldestRevision());
     }
+  }
+
+  @Test
+  void aTemporaryRejectionDoesNotAffectTheNextEntry() throws Exception {
+    var replay = Replay.newBuilder().setEpoch(1);
+    replay
+        .addRequestsBuilder()
+        .setResult(Results.DONE)
+        .getIdBuilder()
+        .setSessionId(driver.openSession())
+        .setSequence(1);
+    driver.run(parse("create_collection { collection { name: 'c' } }"));
+    driver.run(parse("fence_collection { name: 'c' ttl_ms: 1000 }"));
+    var fenced =
+        List.of(
+            put(0, Bytes.wrap(new byte[300 << 10]), 0),
+            parse("put_documents { collection: 'c' documents { id: 'd' } }"));
+    assertEquals(ErrorCode.UNAVAILABLE, Driver.reason(driver.run(transaction(fenced))));
+
+    // A node that restarted at this point would know nothing of the rejected write.
+    replay.setNextChange(driver.engine.operations() + 1);
+    var results =
+        driver.entry(
+            ProposedCommand.of(transaction(List.of(Driver.put("a", 0), Driver.put("b", 0)))),
+            ProposedCommand.of(
+                TestOperations.of(it ->
+                    it.getTransactionBuilder()
+                        .addThen(Driver.put("x", 0).operation())
+                        .setReplay(replay))));
+    assertTrue(results.getLast().result().getTransaction().getSucceeded(), results::toString);
+  }
+
+  private static ClientOperation parse(String operation) throws TextFormat.ParseException {
+    return new ClientOperation(TextFormat.parse(operation, Operation.class));
+  }
+
+  @Test
+  void theChangesOfARejectedDeleteAreRemovedFromTheDisk() {
+    var value = new byte[1 << 20];
+    new SplittableRandom(1).nextBytes(value);
+    fill(9, 3, i -> put(i, Bytes.wrap(value), 0));
+    driver.engine.flush();
+    long before = driver.engine.stats().diskBytes();
+
+    assertTrue(driver.run(transaction(List.of(DELETE_ALL, FAILING_PUT))).hasRejected());
+    driver.engine.flush();
+    driver.engine.dropTrimmedChanges();
+
+    assertTrue(
+        driver.engine.stats().diskBytes() < before + value.length, driver.engine.stats()::toString);
   }
 
   @Test
