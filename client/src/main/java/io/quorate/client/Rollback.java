@@ -44,7 +44,10 @@ public interface Rollback {
    */
   long collections();
 
-  /** Returns whether the node had already discarded the oldest of the writes. */
+  /**
+   * Returns whether writes are missing, because the node had already discarded the oldest ones, or
+   * had too little disk space during a restore.
+   */
   boolean incomplete();
 
   /** Returns whether the rollback has been replayed. */

@@ -192,7 +192,7 @@ function RollbackDialog({ rollback, onClose }) {
       ${
         rollback.incomplete &&
         html`<${Banner} tone="warning">
-          The oldest writes are missing, because the node had already discarded them.
+          Writes are missing, because the node had already discarded them or had no disk space.
         <//>`
       }
       <${Facts} items=${facts} />

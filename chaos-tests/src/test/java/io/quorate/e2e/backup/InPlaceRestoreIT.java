@@ -6,9 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.Clusters;
+import io.quorate.chaos.Privileged;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterBuilder;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.chaos.fault.FaultInjectionPrivileges;
+import io.quorate.chaos.fault.TmpfsDisk;
 import io.quorate.client.Consistency;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.PageExpiredException;
@@ -16,6 +19,7 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.RestorePoint;
 import io.quorate.client.ResyncStatus;
+import io.quorate.client.Rollback;
 import io.quorate.client.RolledBackException;
 import io.quorate.client.ScanOptions;
 import io.quorate.client.UnsafeOperationException;
@@ -91,6 +95,46 @@ class InPlaceRestoreIT {
 
     assertEquals(0, admin.planRestore(new RestorePoint(repository().toString(), "first", 1, 0)));
     assertThrows(IllegalArgumentException.class, () -> new RestorePoint("backups", "first", 0, 0));
+  }
+
+  @Test
+  void finishesWithoutSpaceForTheDiscardedWrites() throws Exception {
+    Privileged.require("a small disk", FaultInjectionPrivileges.missingForMounts());
+    var cluster =
+        clusters.create(
+            builder().nodes(1).set("disk.min_free_bytes", "16MiB").set("disk.ballast_bytes", "0"));
+    var node = cluster.node("n1");
+    var disk = TmpfsDisk.mount(node.data(), 256);
+    cluster.onClose(disk::close);
+    cluster.start("n1");
+    var backup = backup(node.client());
+    for (int i = 0; i < 24; i++) {
+      node.client().kv().put("later/" + i, "x".repeat(1 << 20));
+    }
+    cluster.stop("n1");
+    cluster.start("n1");
+    disk.fillLeaving(32 << 20);
+
+    restore(node.client(), backup);
+
+    var client = node.newClient();
+    client.kv().put("after", "restore");
+    assertEquals(
+        List.of(true),
+        client.replication().rollbacks().stream().map(Rollback::incomplete).toList());
+  }
+
+  @Test
+  void aRollbackIsIncompleteIfTheChangeLogHasNoneOfItsChanges() throws Exception {
+    var node = clusters.start(builder().nodes(1).set("change_log.bytes", "1MiB")).node("n1");
+    var backup = backup(node.client());
+    node.client().kv().put("large", "x".repeat(1_200_000));
+
+    restore(node.client(), backup);
+
+    assertEquals(
+        List.of(true),
+        node.newClient().replication().rollbacks().stream().map(Rollback::incomplete).toList());
   }
 
   @Test

@@ -83,7 +83,7 @@ abstract class RollbackSubcommand extends ClientCommand {
     }
     return nodes.entrySet().stream()
         .map(each ->
-            "Rollback %s may not list every lost write: the log on %s no longer contained the point where the histories diverged."
+            "Rollback %s may not list every lost write: %s had already discarded the oldest ones, or had too little disk space to save them."
                 .formatted(each.getKey(), String.join(", ", each.getValue())))
         .toList();
   }

@@ -217,7 +217,7 @@ public final class EpochMigration {
       groupDirectory.markDiscarded(engine.revision());
       try (StateView state = engine.view()) {
         node.rollbacks()
-            .add(former, next, groupDirectory.log(), state, split)
+            .add(former, next, groupDirectory.log(), state, split, node.transfer().spareBytes())
             .ifPresent(rollback ->
                 LOG.warn(
                     "the cluster entered epoch {} and rolled back writes that this node had in"
@@ -227,8 +227,9 @@ public final class EpochMigration {
                     rollback.getOperations(),
                     rollback.getKeys()));
       }
+    } finally {
+      DurableFiles.deleteTree(copy);
     }
-    DurableFiles.deleteTree(copy);
   }
 
   /**

@@ -18,6 +18,7 @@ import io.quorate.proto.v1.RollbackPart;
 import io.quorate.proto.v1.RolledBackRecord;
 import io.quorate.proto.v1.UpdateRollbackReply;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.ratis.log.LogSegmentFile;
 import io.quorate.store.DurableFiles;
@@ -64,6 +65,9 @@ public final class RollbackStore {
   private static final String REPLAY_WRITES = ".replays";
 
   private static final String DESCRIPTION = ".txt";
+  private static final List<String> CONTENTS = List.of(OPERATIONS, CHANGES, RECORDS);
+  private static final long PART_BYTES = Runtime.getRuntime().maxMemory() / 8;
+
   private static final int PAGE_RECORDS = 1000;
   private static final int PAGE_BYTES = 1 << 20;
 
@@ -83,9 +87,12 @@ public final class RollbackStore {
   /**
    * Saves the writes after log position {@code end}, which are about to be rolled back, unless they
    * have already been saved. Returns empty if there are no client writes among them.
+   *
+   * @param reserveBytes the disk space that must remain after a restore. A restore affects every
+   *     member, so it saves an empty, incomplete rollback instead of waiting for space
    */
   public Optional<Rollback> add(
-      GroupSpec former, GroupSpec next, Path log, StateView state, TermIndex end)
+      GroupSpec former, GroupSpec next, Path log, StateView state, TermIndex end, long reserveBytes)
       throws IOException {
     String name = "epoch-%d-%s".formatted(former.epoch(), former.epochId());
     Path description = directory.resolve(name + DESCRIPTION);
@@ -96,28 +103,58 @@ public final class RollbackStore {
       }
     }
     DurableFiles.createDirectories(directory);
-    long operations =
-        RolledBackOperationsFile.write(log, end, directory.resolve(name + OPERATIONS));
-    var changed =
-        new RolledBackChanges(state, Objects.requireNonNull(next.history())::mayHaveCommitted);
-    long firstChange = state.firstChangeAfter(end);
-    changed.collect(firstChange, directory.resolve(name + CHANGES));
-    if (operations == 0 && changed.isEmpty()) {
-      Files.delete(directory.resolve(name + OPERATIONS));
-      Files.delete(directory.resolve(name + CHANGES));
-      return Optional.empty();
+    EpochHistory history = Objects.requireNonNull(next.history());
+    Rollback.Builder saved = null;
+    try {
+      long operations =
+          RolledBackOperationsFile.write(log, end, directory.resolve(name + OPERATIONS));
+      long firstChange = state.firstChangeAfter(end);
+      var changed =
+          new RolledBackChanges(state, firstChange, history::mayHaveCommitted, PART_BYTES);
+      changed.collect(directory.resolve(name + CHANGES));
+      if (operations == 0 && changed.isEmpty()) {
+        deleteContents(name);
+        return Optional.empty();
+      }
+      saved =
+          saveRecords(name, changed, state, firstChange)
+              .setOperations(operations)
+              .setIncomplete(isIncomplete(log, state, end.index()));
+    } catch (IOException e) {
+      if (!history.restored() || hasSpace(reserveBytes)) {
+        deleteContents(name);
+        throw e;
+      }
+    }
+    if (saved == null || (history.restored() && !hasSpace(reserveBytes))) {
+      LOG.warn(
+          "the writes that the restore discards are not saved, because the disk has too little free"
+              + " space");
+      deleteContents(name);
+      for (String suffix : CONTENTS) {
+        Files.createFile(directory.resolve(name + suffix));
+      }
+      saved = describe(name).setIncomplete(true);
     }
     Rollback rollback =
-        saveRecords(name, changed, state, firstChange)
+        saved
             .setEpoch(former.epoch())
             .setNewEpoch(next.epoch())
             .setIndex(Math.max(0, end.index()))
             .setTerm(Math.max(0, end.term()))
-            .setOperations(operations)
-            .setIncomplete(isIncomplete(log, state, end.index()))
             .build();
     writeDescription(rollback);
     return Optional.of(rollback);
+  }
+
+  private boolean hasSpace(long bytes) throws IOException {
+    return Files.getFileStore(directory).getUsableSpace() > bytes;
+  }
+
+  private void deleteContents(String name) throws IOException {
+    for (String suffix : CONTENTS) {
+      Files.deleteIfExists(directory.resolve(name + suffix));
+    }
   }
 
   /**
@@ -141,8 +178,8 @@ public final class RollbackStore {
     }
     String name = "epoch-%d-index-%d".formatted(state.epoch(), state.applied().index());
     DurableFiles.createDirectories(directory);
-    var changed = new RolledBackChanges(state, _ -> true);
-    changed.collect(firstChange, directory.resolve(name + CHANGES));
+    var changed = new RolledBackChanges(state, firstChange, _ -> true, PART_BYTES);
+    changed.collect(directory.resolve(name + CHANGES));
     if (changed.isEmpty()) {
       Files.delete(directory.resolve(name + CHANGES));
       return Optional.empty();
@@ -166,16 +203,20 @@ public final class RollbackStore {
       String name, RolledBackChanges changed, StateView state, long firstChange)
       throws IOException {
     changed.writeRecords(directory.resolve(name + RECORDS));
+    return describe(name)
+        .setFirstChange(isKnownFirst(state, firstChange) ? firstChange : 0)
+        .setRevision(revisionBefore(state, firstChange))
+        .setKeys(changed.keys())
+        .setDocuments(changed.documents())
+        .setCollections(changed.collections());
+  }
+
+  private Rollback.Builder describe(String name) {
     return Rollback.newBuilder()
         .setFormat(FORMAT)
         .setName(name)
         .setNode(node)
-        .setFirstChange(isKnownFirst(state, firstChange) ? firstChange : 0)
-        .setRevision(revisionBefore(state, firstChange))
-        .setWrittenMs(System.currentTimeMillis())
-        .setKeys(changed.keys())
-        .setDocuments(changed.documents())
-        .setCollections(changed.collections());
+        .setWrittenMs(System.currentTimeMillis());
   }
 
   /**
@@ -205,11 +246,9 @@ public final class RollbackStore {
    */
   private static boolean isIncomplete(Path log, StateView state, long end) throws IOException {
     List<LogSegmentFile> segments = LogSegmentFile.scan(log);
-    List<ChangeRecord> first = state.changes(state.firstChange(), 1);
+
     return (!segments.isEmpty() && segments.getFirst().start() > end + 1)
-        || (state.firstChange() > 1
-            && !first.isEmpty()
-            && first.getFirst().change().getIndex() > end + 1);
+        || state.lastTrimmedChange().index() > end;
   }
 
   private void writeDescription(Rollback rollback) throws IOException {

@@ -1,5 +1,6 @@
 package io.quorate.server.replication.rollback;
 
+import com.google.common.collect.Iterators;
 import com.google.protobuf.ByteString;
 import io.quorate.change.ChangeHeaders;
 import io.quorate.change.ChangeRecord;
@@ -32,13 +33,21 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * The effects of rolled-back log entries, read from the change log of a state that has applied
  * them. This includes the effects of transactions, range deletes and lease expiry. Not thread-safe.
+ *
+ * <p>One range delete can change more records than fit in the heap. The records are therefore
+ * divided into parts by their hash, and the change log is read once for each part.
  */
 final class RolledBackChanges {
   private static final int PAGE_SIZE = 10_000;
+
+  /** The estimated heap of a changed record, apart from its key. */
+  private static final int RECORD_BYTES = 512;
 
   /**
    * Identifies a record that a rolled-back write changed: either a key, for which {@code
@@ -54,41 +63,64 @@ final class RolledBackChanges {
 
   private final StateView state;
   private final Predicate<TermIndex> mayHaveCommitted;
-  private final Map<Name, LastChange> records = new LinkedHashMap<>();
+  private final long from;
+  private final long partBytes;
   private final Set<String> collections = new HashSet<>();
 
   /** The sequence number up to which each session's client no longer retries. */
   private final Map<Long, Long> acknowledged = new HashMap<>();
 
   private boolean hasAbandonments;
+  private long recordBytes;
+  private long keys;
+  private long documents;
 
-  RolledBackChanges(StateView state, Predicate<TermIndex> mayHaveCommitted) {
+  /**
+   * Selects the changes from the sequence number {@code from} on.
+   *
+   * @param partBytes the heap that the records of one part may need
+   */
+  RolledBackChanges(
+      StateView state, long from, Predicate<TermIndex> mayHaveCommitted, long partBytes) {
     this.state = state;
+    this.from = from;
+    this.partBytes = partBytes;
     this.mayHaveCommitted = mayHaveCommitted;
   }
 
-  /**
-   * Collects the rolled-back changes from the change log, starting at sequence number {@code from}.
-   * Their headers are written to the file {@code headers}.
-   */
-  void collect(long from, Path headers) throws IOException {
+  /** Writes the headers of the changes to a file, and fsyncs it. Must be called first. */
+  void collect(Path headers) throws IOException {
     try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(headers))) {
-      List<ChangeRecord> page = state.changes(from, PAGE_SIZE);
-      while (!page.isEmpty()) {
-        for (ChangeRecord record : page) {
-          Change change = record.change();
-          boolean committed =
-              mayHaveCommitted.test(new TermIndex(change.getTerm(), change.getIndex()));
-          var header = ChangeHeaders.of(change).toBuilder().setUncommitted(!committed);
-          add(change, header.clone().clearTargets().build());
-          recorded(change).ifPresent(header::setRecorded);
-          header.build().writeDelimitedTo(out);
-          hasAbandonments |= committed && ChangeHeaders.isAbandonment(change);
+      for (Change change : changes()) {
+        var header = header(change);
+        recorded(change).ifPresent(header::setRecorded);
+        header.build().writeDelimitedTo(out);
+        hasAbandonments |= !header.getUncommitted() && ChangeHeaders.isAbandonment(change);
+        recordBytes += nameOf(change).map(name -> RECORD_BYTES + name.key.size()).orElse(0);
+        if (change.hasCollection()) {
+          collections.add(change.getCollection().getCollection().getName());
         }
-        page = state.changes(page.getLast().counter() + 1, PAGE_SIZE);
       }
     }
     DurableFiles.sync(headers);
+  }
+
+  private Iterable<Change> changes() {
+    return () ->
+        Iterators.transform(
+            Iterators.concat(
+                Stream.iterate(
+                        state.changes(from, PAGE_SIZE),
+                        page -> !page.isEmpty(),
+                        page -> state.changes(page.getLast().counter() + 1, PAGE_SIZE))
+                    .map(List::iterator)
+                    .iterator()),
+            ChangeRecord::change);
+  }
+
+  private ChangeHeader.Builder header(Change change) {
+    boolean committed = mayHaveCommitted.test(new TermIndex(change.getTerm(), change.getIndex()));
+    return ChangeHeaders.of(change).toBuilder().setUncommitted(!committed);
   }
 
   /** Returns the answer that a retry would have received, given a request's last change. */
@@ -110,24 +142,37 @@ final class RolledBackChanges {
         : Optional.of(RecordedRequest.newBuilder().setId(id).setResult(change.getResult()).build());
   }
 
-  private void add(Change change, ChangeHeader origin) {
-    if (change.hasPut() || change.hasDelete()) {
-      KeyValue kv = change.hasPut() ? change.getPut() : change.getDelete();
-      records.put(new Name("", kv.getKey()), new LastChange(origin, kv.getLeaseId()));
-    } else if (change.hasDocument()) {
+  private static Optional<Name> nameOf(Change change) {
+    if (change.hasDocument()) {
       DocumentChange document = change.getDocument();
-      records.put(
-          new Name(document.getCollection(), document.getDocument().getIdBytes()),
-          new LastChange(origin, 0));
-    } else if (change.hasCollection()) {
-      String collection = change.getCollection().getCollection().getName();
-      collections.add(collection);
+      return Optional.of(new Name(document.getCollection(), document.getDocument().getIdBytes()));
+    }
+    return change.hasPut() || change.hasDelete()
+        ? Optional.of(new Name("", keyValue(change).getKey()))
+        : Optional.empty();
+  }
+
+  private static KeyValue keyValue(Change change) {
+    return change.hasPut() ? change.getPut() : change.getDelete();
+  }
+
+  private Map<Name, LastChange> lastChanges(long part, long parts) {
+    var records = new LinkedHashMap<Name, LastChange>();
+    for (Change change : changes()) {
+      Supplier<LastChange> last =
+          () ->
+              new LastChange(header(change).clearTargets().build(), keyValue(change).getLeaseId());
+      nameOf(change)
+          .filter(name -> Math.floorMod(name.hashCode(), parts) == part)
+          .ifPresent(name -> records.put(name, last.get()));
       // Dropping a collection also deletes all of its documents.
       if (change.getCollection().getDropped()) {
-        records.replaceAll(
-            (name, last) -> name.collection.equals(collection) ? new LastChange(origin, 0) : last);
+        String collection = change.getCollection().getCollection().getName();
+        LastChange drop = last.get();
+        records.replaceAll((name, earlier) -> name.collection.equals(collection) ? drop : earlier);
       }
     }
+    return records;
   }
 
   /**
@@ -136,15 +181,16 @@ final class RolledBackChanges {
    * write because the client asked for that write's outcome.
    */
   boolean isEmpty() {
-    return records.isEmpty() && !hasAbandonments;
+    return recordBytes == 0 && !hasAbandonments;
   }
 
+  /** Returns the number of keys that {@link #writeRecords} has written. */
   long keys() {
-    return records.keySet().stream().filter(name -> name.collection.isEmpty()).count();
+    return keys;
   }
 
   long documents() {
-    return records.size() - keys();
+    return documents;
   }
 
   long collections() {
@@ -156,8 +202,16 @@ final class RolledBackChanges {
    */
   void writeRecords(Path file) throws IOException {
     try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(file))) {
-      for (var changed : records.entrySet()) {
-        record(changed.getKey(), changed.getValue()).writeDelimitedTo(out);
+      long parts = Math.ceilDiv(recordBytes, partBytes);
+      for (long part = 0; part < parts; part++) {
+        for (var changed : lastChanges(part, parts).entrySet()) {
+          record(changed.getKey(), changed.getValue()).writeDelimitedTo(out);
+          if (changed.getKey().collection.isEmpty()) {
+            keys++;
+          } else {
+            documents++;
+          }
+        }
       }
     }
     DurableFiles.sync(file);
