@@ -163,6 +163,7 @@ class EtcdLargeDataIT {
     RangeRequest all = range("stalled/", "stalled0");
     var channel = EtcdCluster.channel(cluster, leader);
     var headers = new CompletableFuture<Metadata>();
+    var closed = new CompletableFuture<Status>();
     ClientCall<RangeRequest, RangeResponse> stalled =
         channel.newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT);
     stalled.start(
@@ -170,6 +171,11 @@ class EtcdLargeDataIT {
           @Override
           public void onHeaders(Metadata received) {
             headers.complete(received);
+          }
+
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            closed.complete(status);
           }
         },
         new Metadata());
@@ -181,6 +187,9 @@ class EtcdLargeDataIT {
     etcd.fill("stalled/", 2, 500_000);
     assertEquals(2, etcd.kv().range(range("stalled/", "stalled/100002")).getKvsCount());
     assertEquals(80, large.get().getKvsCount());
+    // The client keeps the part that it has received until it reads, which Netty reports as a leak.
+    stalled.request(1);
+    assertFalse(closed.get().isOk());
     assertEquals(80, etcd.delete("stalled/").getDeleted());
   }
 }

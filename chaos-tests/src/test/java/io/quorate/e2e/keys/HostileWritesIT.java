@@ -106,6 +106,7 @@ class HostileWritesIT {
   void aWriteThatDoesNotFitInALogEntryIsRefusedAndTheLeaderStays() {
     start();
     var leader = cluster.leader();
+    leader.awaitLogged("which all members support", Cluster.TIMEOUT);
     long term = leader.direct().status(TIMEOUT).getTerm();
     for (var node : List.of(leader, cluster.followers().getFirst())) {
       var failure =
