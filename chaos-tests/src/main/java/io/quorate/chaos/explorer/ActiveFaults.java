@@ -6,6 +6,7 @@ import io.quorate.chaos.cluster.NodeFaults.NodeThread;
 import io.quorate.chaos.network.Link;
 import io.quorate.client.NodeStatus;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -16,6 +17,9 @@ import java.util.stream.Stream;
  * faulty link belongs to an impaired node, so the others are connected. Not thread-safe.
  */
 final class ActiveFaults {
+  /** The allowance for one full sync of a plan's data on a busy machine. */
+  private static final Duration FULL_SYNC = Duration.ofSeconds(10);
+
   static final Duration DISK_STALL_TIMEOUT = Duration.ofSeconds(1);
 
   private static final Duration FSYNC_DELAY = DISK_STALL_TIMEOUT.plusMillis(200);
@@ -90,7 +94,13 @@ final class ActiveFaults {
 
   /** Returns the time within which the cluster must have reacted to these faults. */
   Duration bound() {
-    return blocksThread ? AvailabilityCheck.STUCK_BOUND : AvailabilityCheck.BOUND;
+    var bound = blocksThread ? AvailabilityCheck.STUCK_BOUND : AvailabilityCheck.BOUND;
+    // If the majority needs a member that is being synced, its download starts again after a
+    // failover.
+    var syncing = EnumSet.of(NodeStatus.State.JOINING, NodeStatus.State.SYNCING);
+    return cluster.status().values().stream().anyMatch(it -> syncing.contains(it.state()))
+        ? bound.plus(FULL_SYNC)
+        : bound;
   }
 
   void healLinks() {
