@@ -1,6 +1,5 @@
 package io.quorate.bench.soak;
 
-import io.quorate.client.QuorateClient;
 import static io.quorate.bench.soak.SoakWorkload.requireEqual;
 
 import io.quorate.client.CollectionOptions;
@@ -8,6 +7,7 @@ import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
 import io.quorate.client.DocumentCollection;
 import io.quorate.client.Filter;
+import io.quorate.client.QuorateClient;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -23,9 +23,9 @@ import java.util.stream.IntStream;
  */
 final class DocumentWorkload implements SoakWorkload {
   /** The name by which the workload uses its collection. */
-static final String ALIAS = "articles";
+  static final String ALIAS = "articles";
 
-private static final int DIMENSION = 64;
+  private static final int DIMENSION = 64;
   private static final int DOCUMENTS = 5_000;
   private static final int BATCH = 2;
   private static final int HITS = 10;
@@ -38,7 +38,7 @@ private static final int DIMENSION = 64;
           .withTextFields("text");
 
   private final QuorateClient client;
-private final DocumentCollection collection;
+  private final DocumentCollection collection;
   private final Latencies latencies;
   private final SplittableRandom random;
 
@@ -49,7 +49,7 @@ private final DocumentCollection collection;
 
   DocumentWorkload(QuorateClient client, Latencies latencies, SplittableRandom random) {
     this.client = client;
-this.collection = client.collection(ALIAS);
+    this.collection = client.collection(ALIAS);
     this.latencies = latencies;
     this.random = random;
   }
@@ -62,7 +62,7 @@ this.collection = client.collection(ALIAS);
   @Override
   public void load() {
     client.collection(ALIAS + "-0").create(OPTIONS);
-client.setAlias(ALIAS, ALIAS + "-0");
+    client.setAlias(ALIAS, ALIAS + "-0");
     // Each batch counts as a step, so that few documents are the oldest.
     var all = new ArrayList<Document>();
     for (var first = 0; first < DOCUMENTS; first += BATCH) {

@@ -1,17 +1,17 @@
 package io.quorate.bench.soak;
 
-import io.quorate.chaos.fault.DroppedPackets;
-import io.quorate.chaos.cluster.CliRunner;
-import java.util.Map;
-import io.quorate.harness.local.CertificateDirectory;
 import io.quorate.bench.measurement.ProgressLog;
+import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.chaos.fault.DroppedPackets;
+import io.quorate.harness.local.CertificateDirectory;
 import java.time.Duration;
+import java.util.Map;
 
 /**
- * The kills, partial faults, membership changes and alias switches of the soak test. The second and fourth quarters, which are
- * compared, have the same ones. Not thread-safe.
+ * The kills, partial faults, membership changes and alias switches of the soak test. The second and
+ * fourth quarters, which are compared, have the same ones. Not thread-safe.
  */
 final class Faults {
   static final int PER_QUARTER = 5;
@@ -19,7 +19,7 @@ final class Faults {
 
   private static final Duration PARTIAL_FAULT = Duration.ofSeconds(20);
 
-private final Cluster cluster;
+  private final Cluster cluster;
   private final ClusterNode measured;
   private final Checks checks;
 
@@ -35,8 +35,8 @@ private final Cluster cluster;
     switch (number % PER_QUARTER) {
       case 0 -> killLeader(cluster.node(compared ? "n3" : "n2"));
       case 1 -> dropPackets(cluster.node("n2"), cluster.node("n3"));
-case 2 -> killMirror(cluster.node("m1"));
-case 3 -> reindex(DocumentWorkload.ALIAS + "-" + number);
+      case 2 -> killMirror(cluster.node("m1"));
+      case 3 -> reindex(DocumentWorkload.ALIAS + "-" + number);
       default -> {
         if (compared) addAndRemoveVoter();
         else replace(cluster.node("n2"));
@@ -116,10 +116,10 @@ case 3 -> reindex(DocumentWorkload.ALIAS + "-" + number);
   private void start(ClusterNode node, String kind) {
     var began = System.nanoTime();
     node.start();
-awaitRecovery(node, kind, began);
-}
+    awaitRecovery(node, kind, began);
+  }
 
-private void awaitRecovery(ClusterNode node, String kind, long began) {
+  private void awaitRecovery(ClusterNode node, String kind, long began) {
     cluster.awaitAllServing(SoakRun.CALL_TIMEOUT);
     cluster.awaitMirrorsServing();
     node.awaitReady();

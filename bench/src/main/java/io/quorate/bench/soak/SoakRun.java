@@ -1,6 +1,5 @@
 package io.quorate.bench.soak;
 
-import io.quorate.chaos.fault.FaultInjectionPrivileges;
 import io.quorate.bench.measurement.BenchArguments;
 import io.quorate.bench.measurement.CpuTimes;
 import io.quorate.bench.measurement.MachineInfo;
@@ -12,6 +11,7 @@ import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.cluster.NodePlacement;
+import io.quorate.chaos.fault.FaultInjectionPrivileges;
 import io.quorate.client.CursorExpiredException;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ReadPreference;
@@ -132,9 +132,9 @@ public final class SoakRun {
     var rest = List.of(arguments).subList(1, arguments.length);
     var options = BenchArguments.orExit("bench/soak", () -> Options.parse(rest));
     ProgressLog.line("INFO: Seed: %d", options.seed());
- try {
-var missing = FaultInjectionPrivileges.missingForNetworks();
-if (missing.isPresent()) throw new AssertionError("cannot drop packets: " + missing.get());
+    try {
+      var missing = FaultInjectionPrivileges.missingForNetworks();
+      if (missing.isPresent()) throw new AssertionError("cannot drop packets: " + missing.get());
       var repository = Files.createDirectories(directory.resolve("backups"));
       var builder = ProductionCluster.in(directory.resolve("cluster")).tls();
       SETTINGS.forEach(builder::set);
@@ -293,7 +293,11 @@ if (missing.isPresent()) throw new AssertionError("cannot drop packets: " + miss
       if (injected < faultMinutes.size()
           && sample >= faultMinutes.get(injected) * SAMPLES_PER_MINUTE) {
         var number = injected++;
-        fault = threads.submit(() -> { faults.inject(number); return null; });
+        fault =
+            threads.submit(() -> {
+              faults.inject(number);
+              return null;
+            });
         tasks.add(fault);
       }
     }
