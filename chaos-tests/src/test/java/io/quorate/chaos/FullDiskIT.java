@@ -1,5 +1,6 @@
 package io.quorate.chaos;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.chaos.cluster.Cluster;
@@ -14,6 +15,7 @@ import io.quorate.client.NodeStatus;
 import io.quorate.client.Outcome;
 import io.quorate.client.WatchEvent;
 import io.quorate.harness.os.Shell;
+import io.quorate.store.RocksLibrary;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -95,6 +97,51 @@ class FullDiskIT {
         .run(FullDiskIT::fillAndDelete);
   }
 
+  @Test
+  void replicaWithoutRoomForASnapshotDoesNotKeepThePrimaryFull() throws Exception {
+    Privileged.require("full disks", FaultInjectionPrivileges.missingForMounts());
+    var disks = new HashMap<ClusterNode, TmpfsDisk>();
+    Cluster.named("small-replica")
+        .inProcess()
+        .nodes(2)
+        .primary("async")
+        .set("raft.log_retention_bytes", "8MiB")
+        .set("change_log.bytes", "8MiB")
+        .set("raft.log_segment_size", "4MiB")
+        .set("state.flush_interval", "1s")
+        .beforeStart(cluster -> mount(cluster, disks, 384))
+        .allowErrors("the full sync failed", "Failed to notify StateMachine to InstallSnapshot")
+        .run(cluster -> {
+          var primary = cluster.node("n1");
+          var replica = cluster.node("n2");
+          var kv = primary.client().kv();
+          replica.terminate();
+          Objects.requireNonNull(disks.get(replica)).fillLeaving(112 << 20);
+          putMegabytes(primary, "deleted/", 72);
+          putMegabytes(primary, "kept/", 8);
+          await().until(() -> primary.server().status().getLogStartIndex() > 40);
+          replica.start();
+          replica.awaitLogged("the snapshot needs", Cluster.TIMEOUT);
+          Objects.requireNonNull(disks.get(primary)).fillLeaving(60 << 20);
+          primary.awaitState(NodeStatus.State.DISK_FULL);
+
+          kv.deletePrefix("deleted/");
+
+          primary.awaitState(NodeStatus.State.RUNNING);
+          cluster.awaitAllServing();
+          await().ignoreException(DiskFullException.class).untilAsserted(() -> kv.put("k", "v"));
+        });
+  }
+
+  private static void putMegabytes(ClusterNode node, String prefix, int count) {
+    var random = new Random(prefix.hashCode());
+    var value = new byte[1_000_000];
+    for (int i = 0; i < count; i++) {
+      random.nextBytes(value);
+      node.client().kv().put(prefix + i, value);
+    }
+  }
+
   private static void fillAndDelete(Cluster cluster) {
     var kv = cluster.client().kv();
     kv.put("config/mode", "fast");
@@ -173,6 +220,8 @@ class FullDiskIT {
   }
 
   private static void mount(Cluster cluster, Map<ClusterNode, TmpfsDisk> disks, int megabytes) {
+    // A node in this JVM would load the library from its disk, which could then not be unmounted.
+    var _ = RocksLibrary.loadFrom(cluster.directory().resolve("native"));
     for (var node : cluster.nodes()) {
       var disk = TmpfsDisk.mount(node.data(), megabytes);
       disks.put(node, disk);

@@ -60,7 +60,7 @@ final class FullSync implements AutoCloseable {
             new SnapshotClient(
                 context.channels()::to, SnapshotRequester.mirror(context.directory().nodeId())),
             TransferConfig.of(context.config()).withAttempts(ATTEMPTS),
-            new SnapshotFetcher.Totals(bytesReceived, new AtomicLong(), new AtomicLong()));
+            new SnapshotFetcher.Totals(bytesReceived));
   }
 
   /**

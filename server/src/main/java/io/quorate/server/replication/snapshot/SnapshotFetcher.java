@@ -7,6 +7,7 @@ import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.retry.Backoff;
+import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionMessages;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.FatalErrorHandler;
@@ -21,6 +22,7 @@ import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +35,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
@@ -56,6 +59,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class SnapshotFetcher implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotFetcher.class);
+
+  /** How many times as long as it took to get a snapshot that did not fit the next one waits. */
+  private static final int PAUSE_FACTOR = 9;
 
   private final Path root;
   private final SnapshotDownloadClient source;
@@ -104,12 +110,28 @@ public final class SnapshotFetcher implements AutoCloseable {
       long retries,
       Optional<String> lastError) {}
 
-  /** The counters that a node's fetchers share, so that they outlast a reopening of its group. */
-  public record Totals(LongAdder bytes, AtomicLong lastSizeBytes, AtomicLong fullSyncs) {
+  /** The state that a node's fetchers share, so that it outlasts a reopening of its group. */
+  public record Totals(
+      LongAdder bytes,
+      AtomicLong lastSizeBytes,
+      AtomicLong fullSyncs,
+      AtomicReference<@Nullable Shortage> shortage) {
     public Totals() {
-      this(new LongAdder(), new AtomicLong(), new AtomicLong());
+      this(new LongAdder());
+    }
+
+    public Totals(LongAdder bytes) {
+      this(bytes, new AtomicLong(), new AtomicLong(), new AtomicReference<>());
     }
   }
+
+  /**
+   * The last snapshot that did not fit on the disk.
+   *
+   * @param neededBytes the free space with which it would have fit
+   * @param retryAt when to request another snapshot, which may be smaller
+   */
+  public record Shortage(long neededBytes, Deadline retryAt) {}
 
   /** Supplies local copies of snapshot files, so that those files need not be downloaded. */
   @FunctionalInterface
@@ -194,8 +216,8 @@ public final class SnapshotFetcher implements AutoCloseable {
    *     is tried after an attempt that makes no progress
    * @param minimumIndex the lowest acceptable index, which is the leader's first log index minus 1
    * @return a future that fails with the last error after {@link TransferConfig#attempts}
-   *     consecutive attempts without progress, or immediately with {@code DISK_FULL} if space is
-   *     insufficient; data already received is kept for the next fetch
+   *     consecutive attempts without progress, or with {@code DISK_FULL} if space is insufficient;
+   *     data already received is kept for the next fetch
    */
   public CompletableFuture<StagedSnapshot> fetch(
       List<String> addresses, String groupId, long minimumIndex) {
@@ -280,6 +302,7 @@ public final class SnapshotFetcher implements AutoCloseable {
     if (existing.isPresent()) {
       return existing.get();
     }
+    awaitSpace();
     int node = 0;
     int failures = 0;
     while (true) {
@@ -321,6 +344,17 @@ public final class SnapshotFetcher implements AutoCloseable {
     }
   }
 
+  /**
+   * Delays the request for a snapshot if the last one did not fit. The sender reads all of its data
+   * to create one, and cannot free disk space meanwhile.
+   */
+  private void awaitSpace() throws IOException, InterruptedException {
+    Shortage last = totals.shortage().getAndSet(null);
+    while (last != null && !last.retryAt().isPast() && usableSpace.bytes() < last.neededBytes()) {
+      Thread.sleep(config.minBackoff());
+    }
+  }
+
   private static boolean isDenial(Exception failure) {
     return failure instanceof RequestException e
         && (e.error().getCode() == ErrorCode.UNAUTHENTICATED
@@ -329,16 +363,22 @@ public final class SnapshotFetcher implements AutoCloseable {
 
   private StagedSnapshot fetchFrom(String address, String groupId, Requirement requirement)
       throws IOException, InterruptedException {
+    long began = System.nanoTime();
     Manifest offered = source.open(address, groupId);
     check(address, offered, requirement);
-    StagingDirectory staging = StagingDirectory.open(root, groupId, offered);
-    absorbOlderStagings(staging);
-    for (ManifestFile file : staging.manifest().files()) {
-      if (!staging.isFinished(file)) {
-        localFiles.provide(file, staging.finished(file));
-      }
+    StagingDirectory staging;
+    try {
+      staging = prepare(groupId, offered);
+    } catch (NoSpaceException e) {
+      // The snapshot would keep deleted data on the sender's disk, and would be offered again.
+      source.close(address, offered.id());
+      long pauseNanos =
+          Math.max(config.maxBackoff().toNanos(), PAUSE_FACTOR * (System.nanoTime() - began));
+      totals
+          .shortage()
+          .set(new Shortage(e.neededBytes, Deadline.after(Duration.ofNanos(pauseNanos))));
+      throw e;
     }
-    staging = fitToDisk(staging);
     Manifest manifest = staging.manifest();
     long present = staging.presentBytes();
     totals.lastSizeBytes().set(manifest.totalBytes());
@@ -354,6 +394,25 @@ public final class SnapshotFetcher implements AutoCloseable {
     StagedSnapshot staged = staging.complete();
     source.close(address, manifest.id());
     return staged;
+  }
+
+  /** Opens the staging directory, adds the files that this node has, and checks the free space. */
+  private StagingDirectory prepare(String groupId, Manifest offered) throws IOException {
+    StagingDirectory staging;
+    try {
+      staging = StagingDirectory.open(root, groupId, offered);
+    } catch (IOException e) {
+      // The disk may have no room even for the manifest.
+      requireSpace(offered.totalBytes());
+      throw e;
+    }
+    absorbOlderStagings(staging);
+    for (ManifestFile file : staging.manifest().files()) {
+      if (!staging.isFinished(file)) {
+        localFiles.provide(file, staging.finished(file));
+      }
+    }
+    return fitToDisk(staging);
   }
 
   private void check(String address, Manifest manifest, Requirement requirement)
@@ -449,27 +508,26 @@ public final class SnapshotFetcher implements AutoCloseable {
    */
   private StagingDirectory fitToDisk(StagingDirectory staging) throws IOException {
     Predicate<ManifestFile> isIndex = file -> SearchIndexes.isIndexFile(file.name());
-    StagingDirectory result = staging;
-    Optional<String> missing = missingSpace(result);
-    if (missing.isPresent() && staging.manifest().files().stream().anyMatch(isIndex)) {
-      LOG.warn("search indexes will be rebuilt instead of downloaded: {}", missing.get());
-      result = staging.without(isIndex);
-      missing = missingSpace(result);
+    try {
+      requireSpace(staging.manifest().totalBytes() - staging.presentBytes());
+      return staging;
+    } catch (NoSpaceException e) {
+      if (staging.manifest().files().stream().noneMatch(isIndex)) {
+        throw e;
+      }
+      LOG.warn("search indexes will be rebuilt instead of downloaded: {}", e.getMessage());
+      return fitToDisk(staging.without(isIndex));
     }
-    if (missing.isPresent()) {
-      throw new NoSpaceException(missing.get());
-    }
-    return result;
   }
 
-  private Optional<String> missingSpace(StagingDirectory staging) throws IOException {
-    long missing = staging.manifest().totalBytes() - staging.presentBytes();
+  private void requireSpace(long missingBytes) throws IOException {
     long usable = usableSpace.bytes();
-    return missing + config.spareBytes() <= usable
-        ? Optional.empty()
-        : Optional.of(
-            "the snapshot needs %d more bytes plus a reserve of %d, but the disk of %s has only %d available"
-                .formatted(missing, config.spareBytes(), root, usable));
+    if (missingBytes + config.spareBytes() > usable) {
+      throw new NoSpaceException(
+          "the snapshot needs %d more bytes plus a reserve of %d, but the disk of %s has only %d available"
+              .formatted(missingBytes, config.spareBytes(), root, usable),
+          missingBytes + config.spareBytes());
+    }
   }
 
   /**
@@ -603,8 +661,11 @@ public final class SnapshotFetcher implements AutoCloseable {
   private static final class NoSpaceException extends IOException {
     private static final long serialVersionUID = 1;
 
-    NoSpaceException(String message) {
+    final long neededBytes;
+
+    NoSpaceException(String message, long neededBytes) {
       super(message);
+      this.neededBytes = neededBytes;
     }
   }
 }

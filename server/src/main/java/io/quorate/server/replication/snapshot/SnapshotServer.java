@@ -177,11 +177,8 @@ public final class SnapshotServer implements AutoCloseable {
     if (previous.isPresent()) {
       RetainedSnapshot snapshot = previous.get();
       if (snapshot.isValidFor(origin)) {
-        // A mirror that keeps retrying without reading, such as one whose disk is too small, must
-        // not keep the only slot from the other mirrors.
-        if (requester.kind() != Kind.MIRROR) {
-          snapshot.markUsed(nanoTime.getAsLong());
-        }
+        // This does not count as a use. A requester that retries without reading would otherwise
+        // keep its slot, and the disk space of the snapshot, indefinitely.
         return snapshot.manifest;
       }
       close(snapshot.manifest.id());

@@ -146,6 +146,15 @@ class SnapshotServerTest {
   }
 
   @Test
+  void aMemberThatRetriesWithoutReadingDoesNotKeepItsSnapshot() throws IOException {
+    server.open(GROUP, member("b"));
+    now.addAndGet(Duration.ofMinutes(10).toNanos());
+    server.open(GROUP, member("b"));
+    server.expire();
+    assertEquals(0, directories());
+  }
+
+  @Test
   void includesIndexesForMembersButNotForBackups() throws IOException {
     var index = new ManifestFile("vectors-7-_0.cfs", 1, 2);
     var factory =

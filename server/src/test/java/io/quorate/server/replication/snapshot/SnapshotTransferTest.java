@@ -30,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -369,6 +370,44 @@ class SnapshotTransferTest {
     assertEquals(ErrorCode.DISK_FULL, e.error().getCode());
     assertEquals(List.of(), source.reads);
     assertEquals(0, fetcher.stats().retries());
+    assertEquals(0, sender.snapshots().retainedCount());
+  }
+
+  @Test
+  void afterALackOfSpaceRequestsNoSnapshotUntilThereIsRoom() throws Exception {
+    var usable = new AtomicLong(3_100_000);
+    var checks = new AtomicLong();
+    var config =
+        new TransferConfig(
+            CHUNK_BYTES,
+            0,
+            2,
+            Duration.ZERO,
+            5,
+            Duration.ofMillis(1),
+            Duration.ofHours(1),
+            1000,
+            1 << 20);
+    SnapshotFetcher fetcher =
+        new SnapshotFetcher(
+            temp.resolve("receiver"),
+            source,
+            config,
+            (file, target) -> {},
+            Throttle.NONE,
+            () -> {
+              checks.incrementAndGet();
+              return usable.get();
+            },
+            new SnapshotFetcher.Totals());
+    fetchers.add(fetcher);
+    assertEquals(ErrorCode.DISK_FULL, failure(fetch(fetcher)).error().getCode());
+
+    CompletableFuture<StagedSnapshot> next = fetch(fetcher);
+    Awaitility.await().until(() -> checks.get() > 20 || next.isDone());
+    assertEquals(1, state.created.get());
+    usable.set(Long.MAX_VALUE);
+    assertComplete(next.get(30, TimeUnit.SECONDS));
   }
 
   @Test
