@@ -13,6 +13,7 @@ import io.quorate.client.CursorExpiredException;
 import io.quorate.client.DiskFullException;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.Outcome;
+import io.quorate.client.ResyncStatus;
 import io.quorate.client.WatchEvent;
 import io.quorate.harness.os.Shell;
 import io.quorate.store.RocksLibrary;
@@ -27,6 +28,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how the cluster behaves when disks fill up, and that it recovers when space is freed. */
 class FullDiskIT {
@@ -140,6 +143,41 @@ class FullDiskIT {
       random.nextBytes(value);
       node.client().kv().put(prefix + i, value);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void resyncThatIsEndedByAFullDiskOrARestartLeavesNoFiles(boolean restarts) throws Exception {
+    Privileged.require("a full disk", FaultInjectionPrivileges.missingForMounts());
+    var disks = new HashMap<ClusterNode, TmpfsDisk>();
+    Cluster.named("failed-resync-" + restarts)
+        .inProcess()
+        .nodes(2)
+        .primary("async")
+        .set("snapshot.rate_bytes_per_second", "1MiB")
+        .beforeStart(cluster -> mount(cluster, disks, 128))
+        .run(cluster -> {
+          var replica = cluster.node("n2");
+          var disk = Objects.requireNonNull(disks.get(replica));
+          var admin = cluster.node("n1").client().admin();
+          putMegabytes(cluster.node("n1"), "key/", 4);
+          cluster.awaitEqualDigests();
+          admin.startResync("n2");
+          await().until(() -> admin.resyncStatus("n2").bytesReceived() > 100_000);
+
+          if (restarts) {
+            replica.terminate();
+            replica.start();
+          } else {
+            disk.fillLeaving(64 << 20);
+            await().until(() -> admin.resyncStatus("n2").state() != ResyncStatus.State.RUNNING);
+            assertEquals(ResyncStatus.State.FAILED, admin.resyncStatus("n2").state());
+          }
+
+          await().until(() -> replica.group().resolve("transfer").toFile().list().length == 0);
+          disk.free();
+          cluster.awaitAllServing();
+        });
   }
 
   private static void fillAndDelete(Cluster cluster) {

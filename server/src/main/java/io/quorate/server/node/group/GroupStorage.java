@@ -172,6 +172,11 @@ final class GroupStorage {
             core.state,
             PURGE_INTERVAL,
             durable -> purgeableIndex(durable, byCount.purgeableUpTo())));
+    core.when(
+        PURGE_INTERVAL,
+        () -> core.fetcher.hasObsoleteDownload(core.state.applied().index()),
+        "quorate-transfer-cleanup",
+        core.fetcher::discardPartial);
   }
 
   /**

@@ -10,7 +10,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
-import java.util.function.IntConsumer;
 import java.util.zip.CRC32C;
 
 /** Downloads one file of a snapshot, resuming where an earlier attempt stopped. */
@@ -23,19 +22,20 @@ final class FileDownload {
     ChunkStream open(long offset) throws IOException;
   }
 
+  /** Receives the size of each chunk after it has been written, and may end the download. */
+  @FunctionalInterface
+  interface Listener {
+    void onReceived(int bytes) throws IOException;
+  }
+
   private final StagingDirectory staging;
   private final ManifestFile file;
-  private final IntConsumer onReceived;
+  private final Listener listener;
 
-  /**
-   * Prepares a download.
-   *
-   * @param onReceived called with the size of each chunk after it has been written
-   */
-  FileDownload(StagingDirectory staging, ManifestFile file, IntConsumer onReceived) {
+  FileDownload(StagingDirectory staging, ManifestFile file, Listener listener) {
     this.staging = staging;
     this.file = file;
-    this.onReceived = onReceived;
+    this.listener = listener;
   }
 
   /**
@@ -106,7 +106,7 @@ final class FileDownload {
       }
       crc.update(chunk.data().duplicate());
       DurableFiles.writeFully(channel, chunk.data());
-      onReceived.accept(length);
+      listener.onReceived(length);
     }
   }
 

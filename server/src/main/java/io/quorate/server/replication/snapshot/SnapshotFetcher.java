@@ -78,6 +78,9 @@ public final class SnapshotFetcher implements AutoCloseable {
   private volatile Optional<String> lastError = Optional.empty();
   private volatile boolean closed;
 
+  /** The log index of the partial download that no fetch is using, or the maximum if none. */
+  private volatile long abandonedIndex = Long.MAX_VALUE;
+
   private final AtomicLong bytesFromNetwork = new AtomicLong();
 
   /**
@@ -204,6 +207,7 @@ public final class SnapshotFetcher implements AutoCloseable {
     this.usableSpace = usableSpace;
     this.backoff = new Backoff(config.minBackoff(), config.maxBackoff());
     DurableFiles.createDirectories(root);
+    findAbandoned();
   }
 
   /**
@@ -268,6 +272,7 @@ public final class SnapshotFetcher implements AutoCloseable {
     }
     CompletableFuture<StagedSnapshot> result = new CompletableFuture<>();
     current = result;
+    abandonedIndex = Long.MAX_VALUE;
     thread =
         NodeThreads.platform()
             .name("snapshot-fetch")
@@ -281,7 +286,13 @@ public final class SnapshotFetcher implements AutoCloseable {
       String groupId,
       Requirement requirement) {
     try {
-      result.complete(fetchWithRetries(nodes, groupId, requirement));
+      StagedSnapshot staged;
+      try {
+        staged = fetchWithRetries(nodes, groupId, requirement);
+      } finally {
+        findAbandoned();
+      }
+      result.complete(staged);
     } catch (InterruptedException e) {
       result.completeExceptionally(RequestException.unavailable("shutting down"));
     } catch (Throwable e) {
@@ -472,7 +483,7 @@ public final class SnapshotFetcher implements AutoCloseable {
                 // After a failure, the next download would be interrupted and wasted.
                 try {
                   if (!failed.get()) {
-                    new FileDownload(staging, file, this::onReceived)
+                    new FileDownload(staging, file, bytes -> onReceived(staging.manifest(), bytes))
                         .run(offset -> source.read(address, id, file.name(), offset));
                   }
                 } catch (IOException | RuntimeException e) {
@@ -495,11 +506,19 @@ public final class SnapshotFetcher implements AutoCloseable {
     }
   }
 
-  private void onReceived(int bytes) {
+  private void onReceived(Manifest manifest, int bytes) throws IOException {
     bytesFromNetwork.addAndGet(bytes);
     totals.bytes().add(bytes);
-    bytesReceived.addAndGet(bytes);
+    long missing = manifest.totalBytes() - bytesReceived.addAndGet(bytes);
     throttle.acquire(bytes);
+    try {
+      if (missing > 0) {
+        requireSpace(missing);
+      }
+    } catch (NoSpaceException e) {
+      // Other writes have taken the space. The next attempt leaves out the indexes, or gives up.
+      throw new IOException(e.getMessage(), e);
+    }
   }
 
   /**
@@ -540,6 +559,37 @@ public final class SnapshotFetcher implements AutoCloseable {
             .filter(StagingDirectory::isComplete)
             .max(Comparator.comparing(staging -> staging.manifest().position()));
     return newest.isPresent() ? Optional.of(newest.get().complete()) : Optional.empty();
+  }
+
+  private void findAbandoned() throws IOException {
+    abandonedIndex =
+        partialStagings().stream()
+            .mapToLong(staging -> staging.manifest().position().index())
+            .min()
+            .orElse(Long.MAX_VALUE);
+  }
+
+  /**
+   * Returns whether a failed or interrupted fetch has left a part of a snapshot that is not newer
+   * than the given applied index, so that nothing will resume it. Never blocks.
+   */
+  public boolean hasObsoleteDownload(long appliedIndex) {
+    return abandonedIndex <= appliedIndex;
+  }
+
+  /** Deletes the partial download, unless a fetch is using it. */
+  public synchronized void discardPartial() throws IOException {
+    if (!closed && !isFetching()) {
+      for (StagingDirectory staging : partialStagings()) {
+        LOG.info("deleting the incomplete snapshot {}, which is no longer needed", staging.root());
+        DurableFiles.deleteTree(staging.root());
+      }
+      abandonedIndex = Long.MAX_VALUE;
+    }
+  }
+
+  private List<StagingDirectory> partialStagings() throws IOException {
+    return stagings().stream().filter(staging -> !staging.isComplete()).toList();
   }
 
   private List<StagingDirectory> stagings() throws IOException {
