@@ -2,6 +2,7 @@ package io.quorate.chaos;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
@@ -18,6 +19,7 @@ import io.quorate.client.WatchEvent;
 import io.quorate.harness.os.Shell;
 import io.quorate.store.RocksLibrary;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -28,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -177,6 +180,56 @@ class FullDiskIT {
           await().until(() -> replica.group().resolve("transfer").toFile().list().length == 0);
           disk.free();
           cluster.awaitAllServing();
+        });
+  }
+
+  @Test
+  void encryptedBackupThatDoesNotFitUploadsNothing(@TempDir Path directory) throws Exception {
+    Privileged.require("a full disk", FaultInjectionPrivileges.missingForMounts());
+    Path key = Files.writeString(directory.resolve("key"), "a".repeat(64));
+    Path repository = Files.createDirectory(directory.resolve("backups"));
+    try (var _ = TmpfsDisk.mount(repository, 2)) {
+      Cluster.named("small-repository")
+          .inProcess()
+          .nodes(1)
+          .run(cluster -> {
+            putMegabytes(cluster.leader(), "key/", 3);
+            var result =
+                InProcessCli.run(
+                    "backup",
+                    "create",
+                    repository.toString(),
+                    "--key-file",
+                    key.toString(),
+                    "--endpoints",
+                    cluster.leader().address());
+            assertTrue(result.err().contains("but the backup needs"), result::toString);
+            assertTrue(Files.notExists(repository.resolve("objects")));
+          });
+    }
+  }
+
+  @Test
+  void scheduledBackupToTheDataDiskLeavesItsReserveFree() throws Exception {
+    Privileged.require("a full disk", FaultInjectionPrivileges.missingForMounts());
+    var disks = new HashMap<ClusterNode, TmpfsDisk>();
+    Cluster.named("backup-reserve")
+        .inProcess()
+        .nodes(1)
+        .set("disk.min_free_bytes", "128MiB")
+        .set("backup.interval", "1m")
+        .beforeStart(cluster -> mount(cluster, disks))
+        .run(cluster -> {
+          var node = cluster.leader();
+          putMegabytes(node, "key/", 12);
+          node.terminate();
+          Path repository = Files.createDirectory(node.data().resolve("backups"));
+          Files.createFile(repository.resolve("LOCK"));
+          Objects.requireNonNull(disks.get(node)).fillLeaving(136 << 20);
+
+          node.set("backup.repository", repository).start();
+
+          node.awaitLogged("plus a reserve of " + (128 << 20), Cluster.TIMEOUT);
         });
   }
 

@@ -27,10 +27,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,6 +49,7 @@ public final class BackupJob {
   private final SnapshotDownloadClient source;
   private final Options options;
   private final Throttle throttle;
+  private final ToLongFunction<Path> reserve;
 
   /**
    * The files that earlier restorable backups have already stored in the repository. They do not
@@ -93,6 +96,20 @@ public final class BackupJob {
   }
 
   public BackupJob(BackupStore store, SnapshotDownloadClient source, Options options) {
+    this(store, source, options, _ -> TransferConfig.DEFAULT.spareBytes());
+  }
+
+  /**
+   * Prepares a backup.
+   *
+   * @param reserve returns the number of bytes that must remain free on the disk of a directory
+   */
+  BackupJob(
+      BackupStore store,
+      SnapshotDownloadClient source,
+      Options options,
+      ToLongFunction<Path> reserve) {
+    this.reserve = reserve;
     this.store = store;
     this.options = options;
     this.throttle = Throttle.of(options.bytesPerSecond());
@@ -116,11 +133,11 @@ public final class BackupJob {
           listed.backup().files().forEach(file -> storedFiles.put(file.file(), file));
         }
       }
-      deleteLinks(repository.scratch());
-      StagedSnapshot staged = fetch(from);
-      Result result = store(from, staged);
-      DurableFiles.deleteTree(repository.scratch());
-      return result;
+      Path scratch = repository.scratch();
+      try (Closeable _ = () -> DurableFiles.deleteTree(scratch)) {
+        deleteLinks(scratch);
+        return store(from, fetch(from));
+      }
     }
   }
 
@@ -133,8 +150,8 @@ public final class BackupJob {
   }
 
   /**
-   * Deletes the symbolic links that an interrupted backup left behind, because their targets may
-   * have been deleted or replaced.
+   * Deletes the symbolic links that a killed backup left behind, because their targets may have
+   * been deleted or replaced.
    */
   private static void deleteLinks(Path directory) throws IOException {
     if (Files.isDirectory(directory)) {
@@ -147,9 +164,9 @@ public final class BackupJob {
   }
 
   private StagedSnapshot fetch(Source from) throws IOException, InterruptedException {
-    Path scratch = store.repository().scratch();
-    try (var fetcher =
-        new SnapshotFetcher(scratch, source, TransferConfig.DEFAULT, this::provide, throttle)) {
+    Path scratch = Files.createDirectories(store.repository().scratch());
+    TransferConfig config = TransferConfig.DEFAULT.withSpareBytes(reserve.applyAsLong(scratch));
+    try (var fetcher = new SnapshotFetcher(scratch, source, config, this::provide, throttle)) {
       store.progress().onProgress("waiting for " + from.node(), 0, 0);
       CompletableFuture<StagedSnapshot> fetched =
           fetcher.fetch(List.of(from.address()), from.groupId(), from.index());
@@ -206,6 +223,11 @@ public final class BackupJob {
     List<BackupManifest.Content> files = new ArrayList<>();
     long done = 0;
     long copied = 0;
+    long missing =
+        manifest.files().stream()
+            .filter(file -> !storedFiles.containsKey(file))
+            .mapToLong(ManifestFile::sizeBytes)
+            .sum();
     for (ManifestFile file : manifest.files()) {
       store.progress().onProgress("storing", done, manifest.totalBytes());
       Path received = staged.directory().resolve(file.name());
@@ -222,6 +244,7 @@ public final class BackupJob {
       // in the meantime, and some S3 servers delete an object as soon as another upload to the
       // same name begins.
       if (!isIntact(stored, received, copy)) {
+        requireSpace(Math.max(missing, file.sizeBytes()));
         store.repository().put(stored.object(), received);
         store.read(stored, copy, false);
         copied += file.sizeBytes();
@@ -230,8 +253,20 @@ public final class BackupJob {
       Files.deleteIfExists(received);
       files.add(stored);
       done += file.sizeBytes();
+      missing -= storedFiles.containsKey(file) ? 0 : file.sizeBytes();
     }
     return commit(from, manifest, files, store.verifyState(copy, throttle), copied);
+  }
+
+  /**
+   * Checks that the remaining uploads fit in an encrypted directory repository. Without encryption,
+   * the files were downloaded to the repository's disk, and are only renamed.
+   */
+  private void requireSpace(long bytes) throws IOException {
+    Optional<Path> root = store.repository().withoutKey().file("");
+    if (root.isPresent() && !store.keyId().isEmpty()) {
+      BackupStore.requireSpace(root.get(), bytes + reserve.applyAsLong(root.get()));
+    }
   }
 
   /**

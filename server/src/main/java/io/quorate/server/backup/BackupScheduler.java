@@ -12,6 +12,7 @@ import io.quorate.server.backup.repository.RepositoryLockedException;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.BackupSettings;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.StorageSettings;
 import io.quorate.server.peer.ChunkStream;
 import io.quorate.server.peer.Manifest;
 import io.quorate.server.peer.SnapshotDownloadClient;
@@ -19,12 +20,14 @@ import io.quorate.server.peer.SnapshotRequester;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.replication.snapshot.SnapshotServer;
+import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.server.storage.state.LocalState;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -142,8 +145,18 @@ public final class BackupScheduler implements AutoCloseable {
         BackupStore store, BackupJob.Source source, BackupJob.Options options)
         throws IOException, InterruptedException {
       try (var node = new LocalSnapshotSource(snapshots)) {
-        return new BackupJob(store, node, options).run(source);
+        return new BackupJob(store, node, options, this::reserveBytes).run(source);
       }
+    }
+
+    /**
+     * Returns the node's reserve for a directory on its data disk. The disk is recognized by its
+     * size, because a container sees one file system as several devices.
+     */
+    private long reserveBytes(Path directory) {
+      return directory.toFile().getTotalSpace() == config.dataDir().toFile().getTotalSpace()
+          ? config.get(StorageSettings.MIN_FREE_BYTES)
+          : TransferConfig.DEFAULT.spareBytes();
     }
   }
 
@@ -395,11 +408,7 @@ public final class BackupScheduler implements AutoCloseable {
     if (isRefused(claim(repository, catalog, nodeState))) {
       return;
     }
-    BackupJob.Result created =
-        environment.run(
-            repository,
-            nodeState.source(),
-            BackupJob.Options.scheduled(config.get(BackupSettings.RATE)));
+    BackupJob.Result created = create(repository, nodeState.source());
     latest = created.entry();
     notDueAt = clock.instant();
     if (requested != null && request.compareAndSet(requested, null)) {
@@ -414,6 +423,27 @@ public final class BackupScheduler implements AutoCloseable {
     pingMonitor();
     if (config.get(BackupSettings.RETENTION) > 0) {
       prune(repository, created.backup());
+    }
+  }
+
+  /** Creates a backup. If that fails, prunes the repository, so that failures do not fill it. */
+  private BackupJob.Result create(BackupStore repository, BackupJob.Source source)
+      throws IOException, InterruptedException {
+    try {
+      return environment.run(
+          repository, source, BackupJob.Options.scheduled(config.get(BackupSettings.RATE)));
+    } catch (RepositoryLockedException e) {
+      throw e;
+    } catch (IOException | RuntimeException e) {
+      int keep = config.get(BackupSettings.RETENTION);
+      try {
+        if (keep > 0 && !Thread.currentThread().isInterrupted()) {
+          repository.pruneScheduled(keep, source.groupId(), null);
+        }
+      } catch (IOException | RuntimeException pruneFailure) {
+        LOG.info("cannot prune after a failed backup: {}", ExceptionMessages.of(pruneFailure));
+      }
+      throw e;
     }
   }
 

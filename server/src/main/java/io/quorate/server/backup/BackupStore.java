@@ -555,11 +555,14 @@ public final class BackupStore {
    * backup. Manual backups are not deleted.
    */
   public Pruned pruneScheduled(int keep, BackupManifest created) throws IOException {
+    return pruneScheduled(keep, created.groupId(), created);
+  }
+
+  Pruned pruneScheduled(int keep, String groupId, @Nullable BackupManifest verified)
+      throws IOException {
     Predicate<CatalogEntry> scope =
-        entry ->
-            entry.kind() == CatalogEntry.Kind.SCHEDULED
-                && entry.groupId().equals(created.groupId());
-    return new PruneJob(this, keep, scope, false, created).run();
+        entry -> entry.kind() == CatalogEntry.Kind.SCHEDULED && entry.groupId().equals(groupId);
+    return new PruneJob(this, keep, scope, false, verified).run();
   }
 
   static String manifestName(String id, byte[] json) {

@@ -6,6 +6,8 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.backup.BackupStore.Listed;
 import io.quorate.server.backup.repository.FileRepository;
 import io.quorate.server.backup.repository.Repository;
+import io.quorate.server.storage.datadir.FormatMarker;
+import io.quorate.store.DurableFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.HashSet;
@@ -50,8 +52,20 @@ record PruneJob(
       store.requireKey(catalog);
       BackupStore.requireReadable(catalog);
       List<Listed> all = store.list(catalog);
+      Repository raw = store.repository().withoutKey();
+      // Without the marker, the directory may have been named by mistake.
+      boolean isMarked = raw.contains(FormatMarker.NAME);
+      if (isMarked) {
+        DurableFiles.deleteTree(raw.scratch());
+      }
       if (all.isEmpty()) {
-        return new BackupStore.Pruned(List.of(), 0, 0, 0, List.of());
+        // A catalog entry shows that there has been a backup, whose manifest may only be misplaced.
+        LongSummaryStatistics objects =
+            isMarked && raw.list(CatalogStore.PREFIX).isEmpty()
+                ? deleteObjects(all)
+                : new LongSummaryStatistics();
+        return new BackupStore.Pruned(
+            List.of(), Math.toIntExact(objects.getCount()), 0, objects.getSum(), List.of());
       }
       Set<CatalogEntry> restorable = entries(all, Listed::isRestorable);
       Set<CatalogEntry> readable = entries(all, listed -> listed.backup() != null);

@@ -48,6 +48,7 @@ class BackupSchedulerPollTest {
   private BackupStore backups;
   private GroupSpec group = new GroupSpec(SourceNode.GROUP, 1, List.of());
   private Duration elapsed = Duration.ZERO;
+  private boolean rejectsManifests;
 
   @BeforeEach
   void open() throws IOException {
@@ -71,6 +72,22 @@ class BackupSchedulerPollTest {
     }
     assertEquals(List.of(manual.id(), status(scheduler).getLatestId()), ids());
     assertEquals(0, status(scheduler).getFailures());
+  }
+
+  @Test
+  void prunesTheUploadsOfAFailedBackup() throws Exception {
+    BackupManifest manual = manualBackup();
+    var objects = backups.repository().list(Repository.OBJECTS);
+    var scheduler = scheduler("");
+    elapsed = INTERVAL.multipliedBy(2);
+    node.put("key", "later");
+    rejectsManifests = true;
+
+    assertFalse(scheduler.poll());
+
+    assertEquals("No space left on device", status(scheduler).getError());
+    assertEquals(objects, backups.repository().list(Repository.OBJECTS));
+    backups.verify(manual);
   }
 
   @Test
@@ -239,6 +256,11 @@ class BackupSchedulerPollTest {
             (proxy, method, arguments) -> {
               if (arguments != null) {
                 calls.add(method.getName() + " " + arguments[0]);
+              }
+              if (rejectsManifests
+                  && method.getName().equals("put")
+                  && arguments[0].toString().startsWith("backups/")) {
+                throw new IOException("No space left on device");
               }
               return method.getName().equals("withoutKey")
                   ? proxy

@@ -14,6 +14,8 @@ import io.quorate.server.TestOperations;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.backup.repository.FileRepository;
 import io.quorate.server.backup.repository.Repository;
+import io.quorate.server.backup.repository.RepositoryFormat;
+import io.quorate.server.backup.repository.RepositoryLockedException;
 import io.quorate.server.backup.restore.BackupFinder;
 import io.quorate.server.backup.restore.RestoreJob;
 import io.quorate.server.config.NodeConfig;
@@ -460,8 +462,26 @@ class BackupStoreTest {
     node.filesLeft.set(2);
     assertThrows(IOException.class, this::backup);
     assertEquals(List.of(), backups.list());
+    assertFalse(Files.exists(repositoryDir.resolve("incoming")));
     node.filesLeft.set(Integer.MAX_VALUE);
     backups.verify(backup().backup());
+  }
+
+  @Test
+  void prunesTheFilesOfAKilledFirstBackupButNotOfARunningOne() throws Exception {
+    Repository repository = backups.repository();
+    String object = Repository.OBJECTS + "a".repeat(64);
+    repository.write(object, new byte[1]);
+    repository.write("incoming/file", new byte[1]);
+    backups.prune(1, false);
+    assertTrue(repository.contains(object) && repository.contains("incoming/file"), "no marker");
+
+    RepositoryFormat.mark(repository);
+    try (var _ = repository.lock(Repository.Operation.BACKUP)) {
+      assertThrows(RepositoryLockedException.class, () -> backups.prune(1, false));
+    }
+    assertEquals(1, backups.prune(1, false).files());
+    assertFalse(repository.contains(object) || repository.contains("incoming"));
   }
 
   @Test

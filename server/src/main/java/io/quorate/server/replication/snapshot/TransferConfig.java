@@ -92,6 +92,20 @@ public record TransferConfig(
         memoryBytes);
   }
 
+  /** Returns these settings with another amount of disk space that must remain free. */
+  public TransferConfig withSpareBytes(long bytes) {
+    return new TransferConfig(
+        chunkBytes,
+        bytesPerSecond,
+        snapshots,
+        idleTimeout,
+        attempts,
+        minBackoff,
+        maxBackoff,
+        bytes,
+        memoryBytes);
+  }
+
   /**
    * Returns the maximum number of concurrent outgoing streams. Each stream holds one chunk in
    * memory, and the transport holds a copy.
