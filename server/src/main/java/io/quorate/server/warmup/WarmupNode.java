@@ -30,6 +30,7 @@ import io.quorate.server.raft.SuccessorRank;
 import io.quorate.server.ratis.WarmupMember;
 import io.quorate.server.request.load.LoadTracker;
 import io.quorate.server.request.write.EarlyAckPolicy;
+import io.quorate.server.request.write.LargeWriteLimiter;
 import io.quorate.server.request.write.Proposer;
 import io.quorate.server.request.write.ReplicaPacer;
 import io.quorate.server.request.write.WriteConcernWaiter;
@@ -156,7 +157,8 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
         Optional::empty,
         _ -> false,
         admission.authorizer(),
-        admission.process().requests());
+        admission.process().requests(),
+        LargeWriteLimiter.none());
   }
 
   private static <T> CompletableFuture<T> unsupported() {

@@ -74,7 +74,8 @@ class WriteConcernWaiterTest {
           Optional::empty,
           _ -> false,
           Authorizer.DISABLED,
-          ProcessResources.unshared().requests());
+          ProcessResources.unshared().requests(),
+          LargeWriteLimiter.none());
 
   @Test
   void aWitnessDoesNotCountTowardWriteConcerns() {

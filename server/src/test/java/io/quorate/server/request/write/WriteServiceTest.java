@@ -75,7 +75,8 @@ class WriteServiceTest {
           Optional::empty,
           _ -> false,
           Authorizer.DISABLED,
-          ProcessResources.unshared().requests());
+          ProcessResources.unshared().requests(),
+          LargeWriteLimiter.none());
 
   @BeforeEach
   void commitImmediately() {
