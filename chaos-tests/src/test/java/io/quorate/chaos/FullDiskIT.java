@@ -233,6 +233,33 @@ class FullDiskIT {
         });
   }
 
+  @Test
+  void nodeThatCannotStartOnAFullDiskAsksForSpace() throws Exception {
+    Privileged.require("a full disk", FaultInjectionPrivileges.missingForMounts());
+    var disks = new HashMap<ClusterNode, TmpfsDisk>();
+    Cluster.named("full-at-startup")
+        .inProcess()
+        .nodes(1)
+        .set("disk.ballast_bytes", "0")
+        .beforeStart(cluster -> mount(cluster, disks, 128))
+        .allowErrors(DISK_FULL_ERRORS)
+        .run(cluster -> {
+          var node = cluster.leader();
+          var disk = Objects.requireNonNull(disks.get(node));
+          node.client().kv().put("key", "value");
+          node.terminate();
+          disk.fill();
+
+          String message = String.valueOf(node.startExpectingFailure().getMessage());
+
+          assertTrue(message.contains("Free some space") && !message.contains("aside"), message);
+          disk.free();
+          node.start();
+          cluster.awaitAllServing();
+          assertTrue(node.client().kv().get("key").found());
+        });
+  }
+
   private static void fillAndDelete(Cluster cluster) {
     var kv = cluster.client().kv();
     kv.put("config/mode", "fast");

@@ -86,8 +86,14 @@ public final class StateDirectory {
 
   /** Makes the given generation the current one, and deletes all others that are not in use. */
   private void activate(String generation, Set<Long> inUse) throws IOException {
-    DurableFiles.replace(
-        directory.resolve(CURRENT), (generation + "\n").getBytes(StandardCharsets.UTF_8));
+    if (Files.exists(directory.resolve(CURRENT))) {
+      // It names this generation, but a killed process may not have made the rename durable.
+      // Writing it again would fail on a full disk, before the other generations free their space.
+      DurableFiles.sync(directory);
+    } else {
+      DurableFiles.replace(
+          directory.resolve(CURRENT), (generation + "\n").getBytes(StandardCharsets.UTF_8));
+    }
     for (String other : generations()) {
       if (!other.equals(generation) && !inUse.contains(number(other))) {
         DurableFiles.deleteTree(directory.resolve(other));

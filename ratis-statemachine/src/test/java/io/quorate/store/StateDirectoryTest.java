@@ -41,6 +41,16 @@ class StateDirectoryTest {
     assertFalse(Files.exists(stateDirectory.resolve("gen-3")));
   }
 
+  /** On a full disk, removing a generation may be the only way to get space. */
+  @Test
+  void removingAGenerationNeedsNoWrite() throws IOException {
+    write("1");
+    Files.createDirectories(stateDirectory.resolve("gen-2.new"));
+    Files.createDirectories(stateDirectory.resolve("CURRENT.new"));
+    assertEquals(Bytes.utf8("1"), read());
+    assertFalse(Files.exists(stateDirectory.resolve("gen-2.new")));
+  }
+
   @Test
   void recreatesAnIncompleteFirstGeneration() throws IOException {
     Files.createDirectories(stateDirectory.resolve("gen-1"));

@@ -20,6 +20,7 @@ import io.quorate.server.storage.state.SnapshotTransfer;
 import io.quorate.store.RocksLibrary;
 import io.quorate.store.StateDirectory;
 import io.quorate.store.StorageException;
+import io.quorate.store.StorageFullException;
 import io.quorate.store.StoreOptions;
 import io.quorate.store.UnknownFormatException;
 import java.io.IOException;
@@ -197,6 +198,14 @@ public final class StateMachineRecovery implements SnapshotTransfer, AutoCloseab
 
   private static StartupException unreadableState(
       GroupDirectory groupDirectory, StorageException e) {
+    if (e instanceof StorageFullException) {
+      return new StartupException(
+          "the disk of this node is full: "
+              + e.getMessage()
+              + ". Free some space outside node.data_dir or enlarge the disk, and start this node"
+              + " again. Do not remove any of its files",
+          e);
+    }
     if (e instanceof UnknownFormatException) {
       // A resync would not help, because the other members have the same format.
       return new StartupException("the state of this node cannot be opened: " + e.getMessage(), e);
