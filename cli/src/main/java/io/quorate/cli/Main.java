@@ -61,10 +61,13 @@ public final class Main {
   public static int run(Terminal terminal, String... args) {
     var command = FastCommandParser.parse(terminal, args);
     var code = command.isPresent() ? call(command.get(), terminal, args) : parse(terminal, args);
-    // checkError() also flushes stdout, so it detects a failure to write buffered output.
-    if (terminal.out().checkError() && code == ExitCode.OK) {
-      terminal.err().println("quorate: failed to write all output to stdout");
-      return ExitCode.FAILED;
+    try {
+      terminal.checkOut();
+    } catch (java.io.IOException e) {
+      if (code == ExitCode.OK) {
+        terminal.err().println("quorate: " + e.getMessage());
+        return ExitCode.FAILED;
+      }
     }
     return code;
   }

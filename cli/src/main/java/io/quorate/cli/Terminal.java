@@ -2,6 +2,7 @@ package io.quorate.cli;
 
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -39,6 +40,15 @@ public record Terminal(
     return interactiveCheck.getAsBoolean();
   }
 
+  /** Flushes stdout, and throws an exception if any write to it has failed. */
+  public void checkOut() throws IOException {
+    if (out.checkError()) {
+      var cause = out instanceof StandardOutput standard ? standard.failure() : null;
+      throw new IOException(
+          "cannot write to stdout" + (cause == null ? "" : ": " + cause.getMessage()), cause);
+    }
+  }
+
   /**
    * Returns the terminal of this process. Output is UTF-8 regardless of the locale, so that values
    * are printed exactly as they were stored.
@@ -46,7 +56,7 @@ public record Terminal(
   static Terminal ofProcess() {
     return new Terminal(
         System.in,
-        new PrintStream(new FileOutputStream(FileDescriptor.out), false, StandardCharsets.UTF_8),
+        new StandardOutput(new FileOutputStream(FileDescriptor.out)),
         new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8),
         System.getenv(),
         Terminal::hasConsole);

@@ -9,6 +9,7 @@ import io.quorate.cli.CommandFailure;
 import io.quorate.cli.Terminal;
 import io.quorate.store.DurableFiles;
 import java.io.BufferedOutputStream;
+import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -31,7 +32,7 @@ final class ExportOutput {
 
   /** Writes to {@code file}, or to stdout if it is null or "-". Returns the number of records. */
   static long write(@Nullable Path file, Terminal terminal, Content content) throws IOException {
-    if (file == null || file.toString().equals("-")) return write(terminal.out(), content);
+    if (file == null || file.toString().equals("-")) return write(stdout(terminal), content);
     var name = file.toString().toLowerCase(Locale.ROOT);
     if (name.endsWith(".gz")) return writeFile(file, out -> writeGzip(out, content));
     if (name.equals(FileEncodings.uncompressedName(name))) return writeFile(file, content);
@@ -39,6 +40,17 @@ final class ExportOutput {
         "the name "
             + file
             + " indicates an unsupported compression; use .gz, or pipe stdout to a compressor");
+  }
+
+  /** Returns stdout as a stream that throws when a write fails, so that the export stops. */
+  private static OutputStream stdout(Terminal terminal) {
+    return new FilterOutputStream(terminal.out()) {
+      @Override
+      public void write(byte[] bytes, int offset, int length) throws IOException {
+        out.write(bytes, offset, length);
+        terminal.checkOut();
+      }
+    };
   }
 
   private static long writeGzip(OutputStream out, Content content) throws IOException {

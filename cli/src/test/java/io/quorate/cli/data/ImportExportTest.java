@@ -1,5 +1,6 @@
 package io.quorate.cli.data;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -8,17 +9,24 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.FakeCluster;
 import io.quorate.cli.FakeCluster.CliResult;
+import io.quorate.cli.Main;
+import io.quorate.cli.StandardOutput;
+import io.quorate.cli.Terminal;
 import io.quorate.client.Bytes;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -43,6 +51,34 @@ class ImportExportTest {
     var result = cluster.run(args);
     assertEquals(ExitCode.OK, result.code(), result::toString);
     return result;
+  }
+
+  @Test
+  void anExportStopsWhenStdoutCannotBeWritten() {
+    for (var i = 0; i < 10; i++) runOk("kv", "put", "key" + i, "v".repeat(70_000));
+    var writes = new AtomicInteger();
+    var full =
+        new OutputStream() {
+          @Override
+          public void write(int next) throws IOException {
+            writes.incrementAndGet();
+            throw new IOException("No space left on device");
+          }
+        };
+    var err = new ByteArrayOutputStream();
+    var terminal =
+        new Terminal(
+            System.in,
+            new StandardOutput(full),
+            new PrintStream(err, true, UTF_8),
+            Map.of("QUORATE_ENDPOINTS", cluster.endpoints()),
+            false);
+
+    assertEquals(ExitCode.FAILED, Main.run(terminal, "kv", "export"));
+
+    assertEquals(
+        "quorate: cannot write to stdout: No space left on device", err.toString(UTF_8).strip());
+    assertTrue(writes.get() <= 2, writes + " writes");
   }
 
   private Path write(String name, LineFormat format, int pairs) throws IOException {
