@@ -1,5 +1,6 @@
 package io.quorate.e2e.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -9,13 +10,19 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.chaos.Clusters;
 import io.quorate.chaos.InProcessCli;
+import io.quorate.chaos.Privileged;
 import io.quorate.chaos.SharedCluster;
 import io.quorate.chaos.cluster.CliRunner.Result;
 import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.fault.FaultInjectionPrivileges;
+import io.quorate.chaos.fault.TmpfsDisk;
 import io.quorate.cli.ExitCode;
+import io.quorate.cli.Main;
+import io.quorate.cli.Terminal;
 import io.quorate.harness.local.CertificateDirectory;
 import io.quorate.tls.BearerToken;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -108,6 +115,33 @@ class SecuredNodeCommandsIT {
     var file = directory.resolve("batch.token");
     local(ExitCode.FAILED, "auth token create batch --file " + file);
     assertTrue(Files.notExists(file));
+  }
+
+  @Test
+  void revokesATokenThatCannotBeWritten() throws IOException {
+    Privileged.require("a full disk", FaultInjectionPrivileges.missingForMounts());
+    var full = Files.createDirectory(directory.resolve("full"));
+    var create = "auth token create unlucky --file " + full.resolve("token");
+    local(ExitCode.OK, "auth user create unlucky");
+    try (var disk = TmpfsDisk.mount(full, 1)) {
+      disk.fill();
+      var failure = local(ExitCode.FAILED, create);
+      assertEquals(0, json("auth token list --user unlucky").get("tokens").size());
+      assertTrue(failure.err().contains("No space left"), failure::toString);
+      disk.free();
+      local(ExitCode.OK, create);
+    }
+  }
+
+  @Test
+  void revokesATokenThatCannotBePrinted() throws IOException {
+    local(ExitCode.OK, "auth user create unseen");
+    try (var full = new PrintStream("/dev/full", UTF_8)) {
+      var terminal = new Terminal(System.in, full, System.err, Map.of(), false);
+      var create = "auth token create unseen -o json --timeout 20s --data " + directory;
+      assertEquals(ExitCode.FAILED, Main.run(terminal, create.split(" ", -1)));
+    }
+    assertEquals(0, json("auth token list --user unseen").get("tokens").size());
   }
 
   @Test

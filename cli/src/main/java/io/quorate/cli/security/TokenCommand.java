@@ -8,8 +8,10 @@ import io.quorate.cli.NumberArguments;
 import io.quorate.client.Auth;
 import io.quorate.client.IssuedToken;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
 import io.quorate.harness.text.Table;
 import io.quorate.proto.v1.AuthPolicy;
+import io.quorate.server.api.ExceptionMessages;
 import io.quorate.server.http.v1.AuthRoutes;
 import io.quorate.server.http.v1.AuthRoutes.AccessPolicy;
 import io.quorate.tls.BearerToken;
@@ -88,6 +90,11 @@ final class TokenCommand extends CommandGroup {
         } else {
           output().line(token.secret());
         }
+        try {
+          terminal().checkOut();
+        } catch (IOException e) {
+          throw revoke(auth, token, ExceptionMessages.of(e));
+        }
         return ExitCode.OK;
       }
       // Create the file first, so that an unusable path does not leave an unused token behind.
@@ -99,11 +106,29 @@ final class TokenCommand extends CommandGroup {
         Files.delete(file);
         throw e;
       }
-      Files.writeString(file, token.secret() + "\n");
+      try {
+        Files.writeString(file, token.secret() + "\n");
+      } catch (IOException e) {
+        var failure = revoke(auth, token, "cannot write " + file + ": " + ExceptionMessages.of(e));
+        Files.deleteIfExists(file);
+        throw failure;
+      }
       if (output().json())
         output().response(new TokenFile(token.id(), expiresMs(token), file.toString()));
       else output().line(describe(token) + " It is in " + file + ".");
       return ExitCode.OK;
+    }
+
+    /** Revokes a token whose secret could not be delivered, and returns the failure to report. */
+    private static CommandFailure revoke(Auth auth, IssuedToken token, String problem) {
+      try {
+        auth.revokeToken(token.id());
+        return CommandFailure.failed(problem + "; token " + token.id() + " was revoked");
+      } catch (QuorateException e) {
+        return CommandFailure.failed(
+            "%s; revoking the token failed too (%s), so run `quorate auth token revoke %s`"
+                .formatted(problem, e.getMessage(), token.id()));
+      }
     }
 
     private IssuedToken create(Auth auth) {
