@@ -251,6 +251,27 @@ class DocImportCommandTest {
   }
 
   @Test
+  void aResumedImportRemovesAnIncompleteLineOfTheRejectFile(@TempDir Path directory)
+      throws Exception {
+    var rejects = directory.resolve("rejects.jsonl");
+    var option = "--reject-file=" + rejects;
+    var csv = "id,n\na,1\nb\nc,3";
+    usePlainCollection();
+    importCsv(ExitCode.OK, csv, option);
+    var line = Files.readString(rejects);
+
+    for (var length : new int[] {1, line.length() - 1}) {
+      Files.writeString(rejects, line + line.substring(0, length));
+      importCsv(ExitCode.OK, csv, option, "--skip=1");
+      assertEquals(line + line, Files.readString(rejects));
+    }
+
+    Files.writeString(rejects, "another file");
+    assertContains("already exists", importCsv(ExitCode.USAGE, csv, option, "--skip=1"));
+    assertEquals("another file", Files.readString(rejects));
+  }
+
+  @Test
   void skippingRowsHidesNeitherAWrongFormatNorADamagedFile(@TempDir Path directory)
       throws Exception {
     var option = "--reject-file=" + directory + "/";
