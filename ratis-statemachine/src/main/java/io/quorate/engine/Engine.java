@@ -551,6 +551,8 @@ public final class Engine implements AutoCloseable {
    * apply thread.
    */
   public void dropTrimmedChanges() {
+    // This step needs no free space, unlike the next two.
+    store.dropFiles(ColumnFamily.CHANGE, Keyspace.change(trimmedTo));
     store.compact(
         ColumnFamily.CHANGE, Keyspace.change(operations() + 1), Keyspace.change(Long.MAX_VALUE));
     store.moveOutOfLevel0(ColumnFamily.CHANGE, Keyspace.change(trimmedTo));
