@@ -14,6 +14,8 @@ import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import io.quorate.chaos.Clusters;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.chaos.network.Connection;
+import io.quorate.chaos.network.Link;
 import io.quorate.client.Bytes;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DataLoss;
@@ -107,6 +109,42 @@ class PromotionProtocolIT {
     cluster.stop("n3", "n1");
     assertEquals("n2", replication.planPromotion().to());
     cluster.checkSafetyOnly();
+  }
+
+  @Test
+  void aPrimaryWhoseEntriesReachNoReplicaIsReplaced() {
+    start("semi-sync", "n2", "n3");
+    List.of(n2, n3).forEach(replica -> link(n1, replica).block(Connection.ENTRIES));
+    assertThrows(
+        RuntimeException.class, () -> n1.direct().put("tail", "1", Duration.ofMillis(300)));
+
+    var promotion = n1.client().replication().withTimeout(Cluster.TIMEOUT).promote();
+    assertFalse(promotion.dataLossPossible());
+    var kv = cluster.node(promotion.to()).client().kv();
+    kv.withWriteConcern(WriteConcern.parse("all:applied")).put("after", "1");
+    assertTrue(kv.get("begin").value().isPresent());
+    assertTrue(kv.get("tail").value().isEmpty());
+    cluster.network().heal();
+  }
+
+  @Test
+  void aRunningPrimaryKeepsTheAcknowledgedWritesThatReachNoReplica() {
+    start("async", "n2");
+    link(n1, n2).block(Connection.ENTRIES);
+    n1.client().kv().put("key/0", "v0");
+
+    var replication = n1.client().replication().withTimeout(Duration.ofSeconds(4));
+    var refused =
+        assertThrows(UnsafeOperationException.class, () -> replication.promote(DataLoss.ACCEPT));
+    assertTrue(String.valueOf(refused.getMessage()).contains("stop n1"), refused::toString);
+    assertEquals(1, n1.client().admin().status().epoch());
+    cluster.network().heal();
+    assertTrue(promote(n2).done());
+    assertHasKeys(n2.client().kv(), 1);
+  }
+
+  private Link link(ClusterNode from, ClusterNode to) {
+    return cluster.network().link(from.name(), to.name());
   }
 
   @Test

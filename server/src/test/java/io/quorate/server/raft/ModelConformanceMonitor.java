@@ -32,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  * the primary's entries arrive.
  * - Dropping members within an epoch is an ordinary configuration change without accepted data
  * loss.
+ * - A promotion without data loss may ignore the reply of a primary that has a longer log. That
+ * reply is treated as lost, so the primary does not count toward the quorum.
  * - A wiped node takes no further steps. Its replacement gets a new number.
  */
 /**
@@ -170,6 +172,15 @@ public final class ModelConformanceMonitor {
     require(epoch.initialLog == empty, "an epoch was started twice");
     epoch.sealed.putIfAbsent(firstPrimary, new Sealed(firstPrimary.log, firstPrimary.entered));
     ModelLog best = firstPrimary.log;
+    if (!history.initialSet().forced()) {
+      epoch
+          .sealed
+          .entrySet()
+          .removeIf(it ->
+              it.getValue().entered.initialLog.configuration.primary() == it.getKey().number
+                  && it.getValue().log.length > best.length
+                  && it.getValue().log.startsWith(best));
+    }
     long sealed = 0;
     for (var entry : epoch.sealed.entrySet()) {
       sealed |= QuorumRules.bit(entry.getKey().number);

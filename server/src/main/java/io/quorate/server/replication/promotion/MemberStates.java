@@ -64,6 +64,39 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
     return new MemberStates(group.with(List.copyOf(peers.values())), remaining);
   }
 
+  /** Returns whether the responding members suffice for a promotion without the leader. */
+  boolean isQuorumWithoutLeader() {
+    return QuorumCalculator.canStartEpoch(
+        inDoubt(), Sets.difference(byId.keySet(), Set.of(leader())));
+  }
+
+  /**
+   * Returns a copy without the appointed primary's reply if only that primary has its last entries,
+   * and the replicas prove that it has acknowledged none of them. An epoch that starts from those
+   * entries would need the primary to replicate them, which it may be unable to do. Ignoring a
+   * reply is as safe as losing it, provided that the remaining members are a quorum.
+   *
+   * @param target the member to promote, whose reply is always kept
+   */
+  MemberStates withoutUnreplicatedTail(String target) {
+    PromotionStepReply primary = byId.get(leader());
+    Map<String, PromotionStepReply> others = new TreeMap<>(byId);
+    others.remove(leader());
+    if (primary == null || !others.containsKey(target) || latestInSyncSet().elected()) {
+      return this;
+    }
+    MemberStates replicas = new MemberStates(group, others);
+    PromotionStepReply best = replicas.best();
+    // The primary may know of an epoch or a write quorum that the replicas do not, so the
+    // promotion must be lossless in both views.
+    boolean lossless =
+        GroupSpec.of(best.getGroup()).epochId().equals(GroupSpec.of(primary.getGroup()).epochId())
+            && highWatermark(primary).compareTo(end(best)) <= 0
+            && isQuorumWithoutLeader()
+            && replicas.loss().isNone();
+    return lossless && end(primary).compareTo(end(best)) > 0 ? replicas : this;
+  }
+
   /**
    * Returns the ID of the member that should be the first primary after the promotion. That member
    * must have the most up-to-date log. Ties are broken in this order: a member with data, the
@@ -128,6 +161,10 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
 
   static TermIndex end(PromotionStepReply reply) {
     return new TermIndex(reply.getLastTerm(), reply.getLastIndex());
+  }
+
+  private static TermIndex highWatermark(PromotionStepReply reply) {
+    return new TermIndex(reply.getHighWatermarkTerm(), reply.getHighWatermarkIndex());
   }
 
   /** Returns whether the member's log contains entries from its current epoch. */
@@ -318,8 +355,7 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
   Loss loss() {
     TermIndex highWatermark =
         byId.values().stream()
-            .map(
-                reply -> new TermIndex(reply.getHighWatermarkTerm(), reply.getHighWatermarkIndex()))
+            .map(MemberStates::highWatermark)
             .max(Comparator.naturalOrder())
             .orElseThrow();
     Set<String> complete = new HashSet<>(byId.keySet());

@@ -18,7 +18,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
@@ -126,7 +125,7 @@ final class PromotionExecutor {
     boolean elected = PromotionPlanner.isElected(request, first);
     String target = PromotionPlanner.chooseTarget(first, request, elected);
     MemberStates states = awaitCatchUp(first, target, elected, deadline);
-    Plan plan = planner.plan(states, target, elected, Set.copyOf(first.byId().keySet()));
+    Plan plan = planner.plan(first, states, target, elected);
     if (request.dryRun()) {
       return PromotionReply.newBuilder()
           .setFrom(plan.formerLeader())
@@ -198,7 +197,8 @@ final class PromotionExecutor {
     MemberStates states = initial;
     while (!request.dryRun()
         && !elected
-        && PromotionPlanner.lagOf(states, target) > CAUGHT_UP_LAG
+        && (PromotionPlanner.lagOf(states, target) > CAUGHT_UP_LAG
+            || PromotionPlanner.lacksEntries(initial, states, target))
         && !deadline.isPast()) {
       // Waiting here causes no downtime, because the old primary is still accepting writes.
       PromotionRpcClient.pause(20);
@@ -233,6 +233,7 @@ final class PromotionExecutor {
     }
     sealed.checkConflicts();
     sealed.checkHasData();
+    sealed = sealed.withoutUnreplicatedTail(target);
     if (sealed.isStuck(target)) {
       // Abandon this promotion attempt. A member has stopped responding since the first query, and
       // continuing without it would lose data.
@@ -245,7 +246,7 @@ final class PromotionExecutor {
     lossNote = lossNote.isEmpty() && !loss.isNone() ? before.describeLoss() : lossNote;
     loweredQuorumNote =
         loweredQuorumNote.isEmpty()
-            ? before.describeLoweredQuorum(next.isElected())
+            ? sealed.describeLoweredQuorum(next.isElected())
             : loweredQuorumNote;
     unsealedTarget = sealed.byId().containsKey(target) ? "" : target;
     unsealedReason =

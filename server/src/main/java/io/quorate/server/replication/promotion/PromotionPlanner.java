@@ -99,10 +99,11 @@ record PromotionPlanner(Promotion request, @Nullable ReplicationModeChange modeC
    * Plans the first promotion attempt. No member's log has been frozen yet, so any obstacle simply
    * causes the request to be rejected.
    *
+   * @param first the members' states at the first query
    * @param states the members' states after the target has had time to catch up
-   * @param responders the IDs of the members that responded to the first query
    */
-  Plan plan(MemberStates states, String target, boolean elected, Set<String> responders) {
+  Plan plan(MemberStates first, MemberStates states, String target, boolean elected) {
+    Set<String> responders = Set.copyOf(first.byId().keySet());
     if (!states.byId().keySet().containsAll(responders)) {
       throw RequestException.refused(
           "a member stopped responding while %s was catching up; try again"
@@ -129,6 +130,11 @@ record PromotionPlanner(Promotion request, @Nullable ReplicationModeChange modeC
         elected ? Optional.empty() : rejectionReason(states, target, request.dryRun());
     if (rejection.isPresent()) {
       throw RequestException.refused(rejection.get());
+    }
+    if (!request.dryRun() && !elected && lacksEntries(first, states, target)) {
+      throw RequestException.refused(
+          "%1$s has not received the latest entries of %2$s; repair their connection or choose another replica, or stop %2$s and run `quorate failover --dry-run`"
+              .formatted(states.name(target), states.name(states.leader())));
     }
     if (!request.dryRun() && !states.loss().isNone() && !request.acceptLoss()) {
       throw RequestException.refused(
@@ -304,6 +310,28 @@ record PromotionPlanner(Promotion request, @Nullable ReplicationModeChange modeC
         : Optional.of(
             "%s is %,d entries behind %s; promote it after it has caught up (see `quorate replication status`), or choose another node"
                 .formatted(states.name(target), missing, states.best().getName()));
+  }
+
+  /**
+   * Returns whether the target still lacks entries that a responding primary had at the first
+   * query, and that the next epoch must keep. Sealing that primary would then stop writes without
+   * letting the target take over.
+   */
+  static boolean lacksEntries(MemberStates first, MemberStates now, String target) {
+    String primary = first.leader();
+    PromotionStepReply successor = now.byId().get(target);
+    if (successor == null
+        || target.equals(primary)
+        || !first.byId().containsKey(primary)
+        || first.latestInSyncSet().elected()
+        || first.isAnySealed()) {
+      return false;
+    }
+    // If the primary is neither working nor needed, another replica can pass the entries on.
+    return (first.acceptsWrites(primary) || !first.isQuorumWithoutLeader())
+        && MemberStates.end(successor)
+                .compareTo(MemberStates.end(first.withoutUnreplicatedTail(target).best()))
+            < 0;
   }
 
   /**

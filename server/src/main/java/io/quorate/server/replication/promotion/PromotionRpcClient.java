@@ -193,7 +193,7 @@ final class PromotionRpcClient {
       Seal last = seal.clone().setSuccessor(target).build();
       CompletableFuture<PromotionStepReply> pending = send(member, request(last), SEAL_TIMEOUT);
       Optional<PromotionStepReply> reply = awaitReply(pending);
-      if (reply.isEmpty() && !isQuorumWithout(before, leader)) {
+      if (reply.isEmpty() && !before.isQuorumWithoutLeader()) {
         if (pending.state() == Future.State.SUCCESS
             && pending.resultNow().getError().getCode() == ErrorCode.REFUSED) {
           throw new RequestException(pending.resultNow().getError());
@@ -213,12 +213,6 @@ final class PromotionRpcClient {
         .forEach(skipped::add);
     replies.putAll(send(before.group(), skipped, request(seal.build()), SEAL_TIMEOUT));
     return new MemberStates(before.group(), replies);
-  }
-
-  private static boolean isQuorumWithout(MemberStates before, String leader) {
-    Set<String> others = new HashSet<>(before.byId().keySet());
-    others.remove(leader);
-    return QuorumCalculator.canStartEpoch(before.inDoubt(), others);
   }
 
   /**

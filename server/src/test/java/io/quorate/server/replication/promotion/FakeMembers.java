@@ -25,6 +25,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A group of members with real promotion acceptors and coordinators, but fake logs that the test
@@ -114,6 +115,10 @@ final class FakeMembers implements AutoCloseable {
 
     volatile Runnable onSeal = () -> {};
     volatile TermIndex end = new TermIndex(1, 10);
+
+    /** The last applied entry, or null if the member has applied its whole log. */
+    volatile @Nullable TermIndex applied;
+
     volatile GroupSpec group;
     private volatile ReplicaSet replicas;
     private volatile boolean sealed;
@@ -198,7 +203,7 @@ final class FakeMembers implements AutoCloseable {
           new ParticipantState(
               group,
               end,
-              end,
+              Objects.requireNonNullElse(applied, end),
               Stream.concat(earlierSets.stream(), Stream.of(replicas)).toList(),
               acceptsWrites(),
               "",
@@ -239,6 +244,7 @@ final class FakeMembers implements AutoCloseable {
       group = next;
       replicas = history.initialSet();
       earlierSets = List.of();
+      applied = null;
       end = new TermIndex(next.termBefore() + 1, history.startPosition().index() + 1);
       sealed = false;
     }

@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -466,6 +467,39 @@ class PromotionCoordinatorTest {
               .filter(peer -> peer.grpc().equals(wiped.grpc()))
               .map(GroupSpec.Member::id)
               .toList());
+    }
+  }
+
+  /** The primary's last entry reaches no replica. It can have applied it in an earlier mode. */
+  @ParameterizedTest
+  @CsvSource({"10, false", "11, true"})
+  void anEpochOmitsOnlyEntriesThatThePrimaryHasNotApplied(long applied, boolean kept) {
+    try (var members = new FakeMembers(directory, 3, "semi-sync")) {
+      var n1 = members.get(1);
+      n1.onSeal =
+          () -> {
+            n1.onSeal = () -> {};
+            n1.end = new TermIndex(1, 11);
+            n1.applied = new TermIndex(1, applied);
+          };
+      assertEquals("n2", n1.promote("n2", false).getTo());
+      var history = Objects.requireNonNull(members.get(2).group.history());
+      assertEquals(kept, history.containsEntry(new TermIndex(1, 11)));
+    }
+  }
+
+  @Test
+  void nothingIsSealedForATargetThatDoesNotReceiveWhatAnotherReplicaHas() {
+    try (var members = new FakeMembers(directory, 3, "semi-sync")) {
+      members.get(1).end = new TermIndex(1, 11);
+      members.get(3).end = new TermIndex(1, 11);
+      var request = new Promotion(Promotion.Kind.REPLACE, "n2", false, false, Duration.ZERO);
+      assertFails(
+          ErrorCode.REFUSED,
+          "n2 has not received",
+          () -> members.get(1).coordinator.promote(request));
+      assertEquals(1, members.get(1).group.epoch());
+      assertFalse(members.isAnySealed());
     }
   }
 
