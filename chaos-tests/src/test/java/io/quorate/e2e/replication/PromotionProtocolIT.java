@@ -14,6 +14,8 @@ import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import io.quorate.chaos.Clusters;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.chaos.cluster.NodeFaults;
+import io.quorate.chaos.cluster.NodeFaults.NodeThread;
 import io.quorate.chaos.network.Connection;
 import io.quorate.chaos.network.Link;
 import io.quorate.client.Bytes;
@@ -145,6 +147,34 @@ class PromotionProtocolIT {
 
   private Link link(ClusterNode from, ClusterNode to) {
     return cluster.network().link(from.name(), to.name());
+  }
+
+  @Test
+  void aStalledReplicaIsNotPromoted() {
+    cluster.allowErrors(NodeFaults.BLOCKED_THREAD_ERRORS);
+    n2.set("health.stuck_timeout", "1h").set("disk.stall_timeout", "1s");
+    start("semi-sync", "n2", "n3");
+    n2.faults().block(NodeThread.APPLY);
+    n1.client().kv().put("key/0", "v0");
+    var _ = n2.awaitState(NodeStatus.State.STALLED);
+
+    var replication = n1.client().replication().withTimeout(Cluster.TIMEOUT);
+    assertThrows(UnsafeOperationException.class, () -> replication.planPromotion("n2"));
+    assertEquals("n3", replication.promote().to());
+    assertHasKeys(n3.client().kv(), 1);
+    n2.faults().end();
+  }
+
+  @Test
+  void aReplicaWithFaultyLinksIsNotReliedOn() {
+    start("semi-sync", "n2", "n3");
+    List.of(n1, n3).forEach(other -> link(n2, other).dropLargePackets());
+    var replication = n1.client().replication();
+    await()
+        .untilAsserted(() ->
+            assertThrows(UnsafeOperationException.class, () -> replication.planPromotion("n2")));
+    assertEquals("n3", replication.planPromotion().to());
+    cluster.network().heal();
   }
 
   @Test

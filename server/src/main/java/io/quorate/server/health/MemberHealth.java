@@ -108,6 +108,23 @@ public record MemberHealth(
         || monitor.fault(FaultKind.DISK, FaultKind.STUCK, FaultKind.BLOCKED).isPresent();
   }
 
+  /**
+   * Returns the fault that would keep this member from serving as the primary. A few faulty links
+   * do not count, because they may lead to the members that have failed.
+   */
+  public Optional<String> cannotLeadReason() {
+    List<HealthFault> faults = monitor.faults();
+    long links = faults.stream().map(FaultKind::of).filter(FaultKind::isLink).count();
+    boolean cutOff = 2 * links > replicator.membership().peers().size();
+    return faults.stream()
+        .filter(fault -> {
+          FaultKind kind = FaultKind.of(fault);
+          return kind.isStall() || kind == FaultKind.DISK || (cutOff && kind.isLink());
+        })
+        .map(HealthFault::getReason)
+        .findFirst();
+  }
+
   /** Blocks while the given supplier asks the other members for their status. */
   public Optional<String> notWritableReason(Supplier<ClusterStatus> cluster) {
     String leader = replicator.leadership().leader();

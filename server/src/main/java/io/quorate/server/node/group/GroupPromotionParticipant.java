@@ -124,6 +124,7 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
             .or(replicator.selfCheck()::failure)
             .or(() -> Optional.ofNullable(core.state.haltReason()))
             .or(() -> core.isDiskFull() ? Optional.of("its disk is full") : Optional.empty())
+            .or(group.health()::cannotLeadReason)
             .or(() -> group.isDrained() ? Optional.of(DRAINED_REASON) : Optional.empty())
             .orElse(""),
         core.memberCache.witnesses());
