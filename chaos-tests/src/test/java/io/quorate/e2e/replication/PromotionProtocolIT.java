@@ -178,6 +178,21 @@ class PromotionProtocolIT {
   }
 
   @Test
+  void aNodeWithAHangingDiskLeavesThePromotionToAnother() {
+    n1.set("disk.stall_timeout", "500ms");
+    start("semi-sync", "n2", "n3");
+    try (var client = QuorateClient.builder().endpoints(n1.address(), n2.address()).build()) {
+      n1.faults().slowDisk(Duration.ofHours(1));
+      var _ = n1.awaitState(NodeStatus.State.DISK_STALLED);
+      assertTrue(client.replication().withTimeout(Cluster.TIMEOUT).promote("n2").done());
+      assertFalse(n1.log().contains("is starting epoch"), "n1 has coordinated the promotion");
+      client.kv().put("after", "1");
+    } finally {
+      n1.faults().end();
+    }
+  }
+
+  @Test
   void switchoverLosesNoWritesAndClientsContinue() throws Exception {
     start("semi-sync", "n2", "n3");
     var written = new ArrayList<Integer>();

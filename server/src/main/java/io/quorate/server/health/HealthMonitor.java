@@ -122,6 +122,15 @@ public final class HealthMonitor implements AutoCloseable {
     return faults().stream().filter(it -> List.of(kinds).contains(FaultKind.of(it))).findFirst();
   }
 
+  /** Returns why work on this node may never finish. A disk that is merely slow does not count. */
+  Optional<String> hangReason() {
+    return hangingDisk().or(() -> watchdog.fault(timeout).map(HealthFault::getReason));
+  }
+
+  private Optional<String> hangingDisk() {
+    return disk.fault().filter(_ -> !disk.acceptsWrites()).map(HealthFault::getReason);
+  }
+
   /** Returns whether this node reaches a peer, and that peer's disk, log and threads work. */
   public boolean isHealthy(String peer) {
     NodeStatus reported = links.lastKnown().getOrDefault(peer, NodeStatus.getDefaultInstance());
@@ -321,10 +330,7 @@ public final class HealthMonitor implements AutoCloseable {
         watchdog
             .stuckReason()
             .or(() -> Optional.of("another leader has been elected").filter(_ -> superseded))
-            .or(() ->
-                disk.fault()
-                    .filter(_ -> !disk.acceptsWrites() && !isReplaceable)
-                    .map(HealthFault::getReason));
+            .or(() -> hangingDisk().filter(_ -> !isReplaceable));
     if (reason.isPresent() != fenced) {
       fenced = reason.isPresent();
       reason.ifPresentOrElse(replicator::fence, replicator::unfence);

@@ -125,6 +125,11 @@ public record MemberHealth(
         .findFirst();
   }
 
+  /** See {@link HealthMonitor#hangReason}. */
+  public Optional<String> hangReason() {
+    return monitor.hangReason();
+  }
+
   /** Blocks while the given supplier asks the other members for their status. */
   public Optional<String> notWritableReason(Supplier<ClusterStatus> cluster) {
     String leader = replicator.leadership().leader();

@@ -245,10 +245,23 @@ final class NodeAdmin implements AdminServices.Member {
     return component;
   }
 
+  /**
+   * Reports a node that might not finish a promotion as unavailable, so that clients try another.
+   */
+  private PromotionCoordinator coordinator() {
+    Optional<String> hang = serving.member().flatMap(group -> group.health().hangReason());
+    if (hang.isPresent()) {
+      throw RequestException.unavailable(
+          "%s cannot coordinate a promotion: %s; send the request to another member"
+              .formatted(profile.name(), hang.get()));
+    }
+    return started(promotionCoordinator);
+  }
+
   @Override
   public PromotionReply promote(Promotion promotion, RequestContext context) {
     try {
-      return started(promotionCoordinator).promote(promotion);
+      return coordinator().promote(promotion);
     } catch (ElectedLeaderException e) {
       // A forced failover to any node must not depose the leader that has just been elected.
       boolean forcedFailover = promotion.node().isEmpty() && promotion.acceptLoss();
@@ -262,7 +275,7 @@ final class NodeAdmin implements AdminServices.Member {
 
   @Override
   public PromotionReply setMode(SetReplicationModeRequest request, Deadline deadline) {
-    PromotionReply reply = started(promotionCoordinator).setMode(request, deadline.remaining());
+    PromotionReply reply = coordinator().setMode(request, deadline.remaining());
     // The leader can be ready before the replicas that the new mode requires have started to
     // follow it. Wait for those replicas too.
     BlockingWaits.until(
@@ -280,7 +293,7 @@ final class NodeAdmin implements AdminServices.Member {
 
   @Override
   public PromotionReply restore(RestoreClusterRequest request) {
-    return started(promotionCoordinator).restore(request);
+    return coordinator().restore(request);
   }
 
   /** Answers a retry of the promotion that made this node a member, and refuses other requests. */

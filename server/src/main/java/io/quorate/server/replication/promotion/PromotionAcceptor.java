@@ -35,7 +35,7 @@ public final class PromotionAcceptor {
   private static final Logger LOG = LoggerFactory.getLogger(PromotionAcceptor.class);
 
   /** How long a primary that is being replaced may take to finish in-flight writes. */
-  private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(3);
+  static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(3);
 
   /**
    * How long a state query waits for another promotion request to finish before reporting this node

@@ -48,6 +48,9 @@ final class PromotionRpcClient {
    */
   private static final Duration SEAL_TIMEOUT = Duration.ofSeconds(20);
 
+  /** The same timeout for a leader that is unfit to lead, and that the promotion does not need. */
+  private static final Duration UNFIT_SEAL_TIMEOUT = PromotionAcceptor.DRAIN_TIMEOUT.plusSeconds(1);
+
   /**
    * The timeout for the request that completes a promotion on a member. It is long because the new
    * primary must open its state store and log.
@@ -188,10 +191,16 @@ final class PromotionRpcClient {
     seal.getBallotBuilder().setEpoch(ballot.epoch()).setId(ballot.id());
     Map<String, PromotionStepReply> replies = new TreeMap<>();
     String leader = before.leader();
-    if (before.byId().containsKey(leader)) {
+    PromotionStepReply reported = before.byId().get(leader);
+    if (reported != null) {
       GroupSpec.Member member = before.group().peer(leader).orElseThrow();
       Seal last = seal.clone().setSuccessor(target).build();
-      CompletableFuture<PromotionStepReply> pending = send(member, request(last), SEAL_TIMEOUT);
+      boolean dispensable =
+          !reported.getIneligibleReason().isEmpty()
+              && !leader.equals(target)
+              && before.isQuorumWithoutLeader();
+      CompletableFuture<PromotionStepReply> pending =
+          send(member, request(last), dispensable ? UNFIT_SEAL_TIMEOUT : SEAL_TIMEOUT);
       Optional<PromotionStepReply> reply = awaitReply(pending);
       if (reply.isEmpty() && !before.isQuorumWithoutLeader()) {
         if (pending.state() == Future.State.SUCCESS
@@ -323,9 +332,12 @@ final class PromotionRpcClient {
   private CompletableFuture<PromotionStepReply> send(
       GroupSpec.Member member, PromotionStepRequest request, Duration timeout) {
     if (member.id().equals(self.id())) {
+      // A query may have to open the state store, and this node may be the only one that is left.
+      Duration limit = request.hasQuery() ? SEAL_TIMEOUT : timeout;
       return CompletableFuture.supplyAsync(
-          () -> acceptor.handle(request),
-          task -> NodeThreads.platform().name("quorate-promotion").start(task));
+              () -> acceptor.handle(request),
+              task -> NodeThreads.platform().name("quorate-promotion").start(task))
+          .orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS);
     }
     CompletableFuture<PromotionStepReply> reply = transport.send(member.grpc(), request, timeout);
     if (timeout.compareTo(PROBE_TIMEOUT) > 0) {

@@ -113,6 +113,7 @@ final class FakeMembers implements AutoCloseable {
     /** The simulated latency of the member's next response. */
     volatile Duration latency = Duration.ZERO;
 
+    volatile String unfitReason = "";
     volatile Runnable onSeal = () -> {};
     volatile TermIndex end = new TermIndex(1, 10);
 
@@ -206,7 +207,7 @@ final class FakeMembers implements AutoCloseable {
               Objects.requireNonNullElse(applied, end),
               Stream.concat(earlierSets.stream(), Stream.of(replicas)).toList(),
               acceptsWrites(),
-              "",
+              unfitReason,
               Set.of()));
     }
 

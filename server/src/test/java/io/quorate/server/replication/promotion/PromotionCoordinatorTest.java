@@ -1,5 +1,6 @@
 package io.quorate.server.replication.promotion;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -500,6 +501,24 @@ class PromotionCoordinatorTest {
           () -> members.get(1).coordinator.promote(request));
       assertEquals(1, members.get(1).group.epoch());
       assertFalse(members.isAnySealed());
+    }
+  }
+
+  @Test
+  void aPrimaryThatHangsWhileItIsSealedDoesNotBlockItsOwnReplacement() {
+    try (var members = new FakeMembers(directory, 3, "semi-sync")) {
+      var n1 = members.get(1);
+      var disk = new CompletableFuture<Void>();
+      n1.unfitReason = "its disk hangs";
+      n1.onSeal = disk::join;
+      var promotion =
+          CompletableFuture.supplyAsync(() -> n1.promote("n2", false), Thread::startVirtualThread);
+      try {
+        await().atMost(Duration.ofSeconds(15)).until(() -> members.serving().contains("n2"));
+      } finally {
+        disk.complete(null);
+        assertEquals("n2", promotion.join().getTo());
+      }
     }
   }
 
