@@ -174,6 +174,8 @@ class PromotionProtocolIT {
         .untilAsserted(() ->
             assertThrows(UnsafeOperationException.class, () -> replication.planPromotion("n2")));
     assertEquals("n3", replication.planPromotion().to());
+    assertFalse(n1.client().admin().okToStop("n3").ok());
+    assertTrue(n1.client().admin().okToStop("n2").ok());
     cluster.network().heal();
   }
 

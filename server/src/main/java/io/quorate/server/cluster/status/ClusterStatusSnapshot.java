@@ -76,6 +76,10 @@ record ClusterStatusSnapshot(
         .max(Comparator.comparingLong(NodeStatus::getTerm));
   }
 
+  private String leaderId() {
+    return leader().map(NodeStatus::getNodeId).orElse("");
+  }
+
   /** Returns the members whose Raft configuration differs from their leader's. */
   List<MemberIssue> configurationMismatches() {
     return statuses.values().stream()
@@ -110,7 +114,7 @@ record ClusterStatusSnapshot(
   /** Returns the live voters that could be relied on if another one failed. */
   Set<String> reliableVoters() {
     Set<String> live = liveVoters();
-    String leader = leader().map(NodeStatus::getNodeId).orElse("");
+    String leader = leaderId();
     MemberFaults faults = voterFaults();
     live.removeIf(
         id -> !id.equals(leader) && faults.problem(id).or(() -> readProblem(id)).isPresent());
@@ -210,7 +214,7 @@ record ClusterStatusSnapshot(
                     .filter(id ->
                         live.contains(id)
                             || (membership.learners().contains(id)
-                                && unresponsiveReason(id).isEmpty()))
+                                && countsTowardWriteQuorum(id, leaderId())))
                     .count()
                 - settings.getMembers())
         .map(spare -> (int) Math.min(majority, spare))
@@ -244,20 +248,33 @@ record ClusterStatusSnapshot(
 
   /**
    * Returns the reason why writes would block if this replica stopped, or empty if the write quorum
-   * would still be met.
+   * would still be met. A member that has not reported its status may be faulty, and does not
+   * count.
    */
   Optional<String> writeQuorumProblemWithout(PeerAddress node) {
+    String leader = leaderId().equals(node.id()) ? "" : leaderId();
     return replication()
         .filter(settings -> !settings.getAutoFailover() || settings.getMode().equals("sync"))
         .filter(settings ->
             settings.getMemberIdsList().stream()
-                    .filter(id -> !id.equals(node.id()) && unresponsiveReason(id).isEmpty())
-                    .filter(id -> !statuses.containsKey(id) || isAcknowledging(statuses.get(id)))
+                    .filter(id -> !id.equals(node.id()) && statuses.containsKey(id))
+                    .filter(id -> countsTowardWriteQuorum(id, leader))
                     .count()
                 < settings.getMembers())
         .map(settings ->
             "mode %s requires every write on %d members; without %s, writes would block"
                 .formatted(settings.getMode(), settings.getMembers(), node.name()));
+  }
+
+  /**
+   * Returns whether a member can be relied on to store a leader's writes. Of its links, only the
+   * one to that leader matters.
+   */
+  private boolean countsTowardWriteQuorum(String id, String leader) {
+    return unresponsiveReason(id).isEmpty()
+        && (!statuses.containsKey(id) || isAcknowledging(statuses.get(id)))
+        && (id.equals(leader)
+            || faults().only(List.of(id, leader)::contains).problem(id).isEmpty());
   }
 
   /** Returns the reason why the cluster cannot accept writes, or empty if it can. */

@@ -30,6 +30,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests cluster status and ok-to-stop as computed by node a, in the cluster {a, b, c} unless a test
@@ -438,6 +440,30 @@ class StatusTest {
 
     assertEquals("b", status().getReplication().getPrimary());
     assertEquals(4000, of("a").getLagMs());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "b, APPEND, '', false",
+    "b, PEER_LINK, a, false",
+    "a, RAFT_LINK, b, false",
+    "b, PEER_LINK, c, true",
+    "a, PEER_LINK, c, true"
+  })
+  void aFaultyReplicaDoesNotCountTowardTheWriteQuorum(
+      String reporter, FaultKind kind, String peer, boolean ok) {
+    raft.members(List.of(peer("a")), List.of(peer("b"), peer("c")));
+    var primary = get("a").toBuilder();
+    primary
+        .getReplicationBuilder()
+        .setMode("semi-sync")
+        .setMembers(2)
+        .addAllMemberIds(List.of("a", "b", "c"));
+    nodes.put("a", primary.build());
+    node("b", "learner", 100);
+    node("c", "learner", 100);
+    fault(reporter, kind, peer, "a fault");
+    assertEquals(ok, okToStop("c").getOk());
   }
 
   @Test
