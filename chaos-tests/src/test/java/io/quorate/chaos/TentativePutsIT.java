@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.chaos.network.Connection;
 import io.quorate.client.Bytes;
 import io.quorate.client.Consistency;
 import io.quorate.client.Kv;
@@ -84,6 +85,35 @@ class TentativePutsIT {
             followers.forEach(ClusterNode::resume);
             assertEquals(leader, cluster.leader());
           }
+        });
+  }
+
+  @Test
+  void heartbeatsAloneDoNotExtendTentativeAcknowledgments() throws Exception {
+    Cluster.named("tentative-heartbeats")
+        .inProcess()
+        .set("replication.mode", "async")
+        .set("replication.auto_failover", "true")
+        .set("disk.stall_timeout", "1m")
+        .run(cluster -> {
+          var leader = cluster.leader();
+          var kv = leader.client().kv();
+          kv.withWriteConcern(WriteConcern.ALL).put("key", "0");
+          for (var follower : cluster.followers()) {
+            cluster.network().link(leader.name(), follower.name()).block(Connection.ENTRIES);
+          }
+          assertTrue(kv.put("key", "1").tentative());
+          Await.during(
+              "the leader accepts writes beyond the election timeout",
+              Duration.ofSeconds(2),
+              () -> cluster.status(leader).raft().leaderReady(),
+              cluster::describe);
+          var failure =
+              assertThrows(
+                  QuorateException.class,
+                  () -> kv.withTimeout(Duration.ofMillis(500)).put("key", "2"));
+          assertEquals(Outcome.UNKNOWN, failure.outcome());
+          cluster.network().heal();
         });
   }
 

@@ -254,12 +254,17 @@ public final class ElectionMonitor {
   /**
    * Returns whether the leader of the given term may acknowledge a write before it commits. This
    * depends on the configured timeouts, so that adapting them does not put more writes at risk.
+   *
+   * @param commitWait how long an entry has been waiting for a majority, which may answer
+   *     heartbeats without storing anything
    */
-  boolean mayAcknowledgeTentatively(long term) {
-    return checkQuorum
-        .sinceMajorityContact(term, System.nanoTime())
-        .filter(since -> since.compareTo(settings.electionTimeout().mean()) < 0)
-        .isPresent();
+  boolean mayAcknowledgeTentatively(long term, Duration commitWait) {
+    Duration limit = settings.electionTimeout().mean();
+    return commitWait.compareTo(limit) < 0
+        && checkQuorum
+            .sinceMajorityContact(term, System.nanoTime())
+            .filter(since -> since.compareTo(limit) < 0)
+            .isPresent();
   }
 
   /** Returns the monitor of this process's pauses. */

@@ -7,6 +7,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.CommittedEntry;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.ratis.workaround.FollowerLog;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -18,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * acknowledged before they committed. Thread-safe.
  */
 final class RaftEntrySubmitter {
+  private record Appended(TermIndex position, long nanos) {}
+
   private final LocalRaftMember division;
   private final LeaderReadiness readiness;
   private final HighWatermark highWatermark;
@@ -29,6 +32,9 @@ final class RaftEntrySubmitter {
 
   /** The position of the last entry that was acknowledged before it was committed. */
   private volatile TermIndex lastTentative = TermIndex.NONE;
+
+  /** An entry whose commit is being timed. Once it has committed, the next one takes its place. */
+  private volatile Appended timed = new Appended(TermIndex.NONE, 0);
 
   private volatile boolean tentativeAcksAllowed = true;
 
@@ -87,8 +93,14 @@ final class RaftEntrySubmitter {
       CompletableFuture<CommittedEntry> result,
       @Nullable Consumer<TermIndex> onDisk) {
     EntrySubmission submission = pending.submit(current, entry, result);
-    TermIndex position = onDisk == null || submission == null ? null : submission.position();
-    if (onDisk == null || position == null) {
+    TermIndex position = submission == null ? null : submission.position();
+    if (position == null) {
+      return;
+    }
+    if (timed.position().term() != position.term() || commitWait(current).isZero()) {
+      timed = new Appended(position, System.nanoTime());
+    }
+    if (onDisk == null) {
       return;
     }
     // This callback runs on the log writer thread, which must not take any log lock. Checking the
@@ -102,12 +114,22 @@ final class RaftEntrySubmitter {
               && current.getInfo().getCurrentTerm() == position.term()
               && !epochGate.blocksLocalAppends()
               && readiness.mayLead(position.term())
-              && elections.mayAcknowledgeTentatively(position.term())) {
+              && elections.mayAcknowledgeTentatively(position.term(), commitWait(current))) {
             lastTentative = position;
             onDisk.accept(position);
           }
         };
     FollowerLog.of(() -> current).afterQueuedWrites(written);
+  }
+
+  /**
+   * Returns how long the timed entry has been waiting, or zero if it is committed. Takes no lock.
+   */
+  private Duration commitWait(RaftServer.Division current) {
+    Appended entry = timed;
+    return entry.position().index() <= current.getRaftLog().getLastCommittedIndex()
+        ? Duration.ZERO
+        : Duration.ofNanos(System.nanoTime() - entry.nanos());
   }
 
   void allowTentativeAcks(boolean allowed) {
