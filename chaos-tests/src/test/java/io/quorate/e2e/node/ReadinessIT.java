@@ -16,6 +16,7 @@ import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.cluster.NodeFaults;
 import io.quorate.chaos.cluster.NodeFaults.NodeThread;
 import io.quorate.chaos.explorer.TruthfulnessCheck;
+import io.quorate.chaos.network.Connection;
 import io.quorate.proto.v1.Consistency;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -78,6 +79,31 @@ class ReadinessIT {
     assertFalse(passes(primary, "/writable"));
     var _ = primary.direct().get("key", Consistency.EVENTUAL, ofSeconds(5));
     cluster.start(replica.name());
+  }
+
+  @Test
+  void entriesThatReachOnlyAMinorityAreNotProgress() {
+    start(
+        builder()
+            .nodes(5)
+            .set("disk.stall_timeout", "1s")
+            .set("replication.mode", "async")
+            .set("replication.auto_failover", "true"));
+    var leader = cluster.leader();
+    var kv = leader.client().kv().withTimeout(ofMillis(300));
+    leader.client().kv().put("key", "value");
+    for (var follower : cluster.followers().subList(0, 3)) {
+      cluster.network().link(leader.name(), follower.name()).block(Connection.ENTRIES);
+    }
+
+    await()
+        .pollInterval(ofMillis(300))
+        .atMost(ofSeconds(20))
+        .until(() -> {
+          var _ = kv.async().put("key", "value");
+          return leader.log().contains("commit fault");
+        });
+    cluster.network().heal();
   }
 
   @Test

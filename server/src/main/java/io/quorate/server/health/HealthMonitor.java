@@ -207,8 +207,6 @@ public final class HealthMonitor implements AutoCloseable {
       RaftLogProgress.Positions log, Leadership leadership, long nowNanos) {
     record Stage(FaultKind kind, boolean pending, long position, String problem) {}
     boolean leads = leadership.isLeader();
-    // A large entry can take long to commit, but the followers then report bytes that arrive.
-    long others = links.logProgress();
     List<HealthFault> faults = new ArrayList<>();
     for (Stage stage :
         List.of(
@@ -216,12 +214,12 @@ public final class HealthMonitor implements AutoCloseable {
             new Stage(
                 FaultKind.COMMIT,
                 leads && log.flushed() > log.committed(),
-                log.committed() + others,
+                leads ? progressAfter(log.committed()) : 0,
                 "reached a majority of the voters"),
             new Stage(
                 FaultKind.WRITE_QUORUM,
                 leads && log.awaitsWriteQuorum(),
-                log.applied() + others,
+                leads ? progressAfter(log.applied()) : 0,
                 "reached the write quorum"),
             new Stage(FaultKind.APPLY, log.isApplying(), log.applied(), "been applied"))) {
       Duration stalled =
@@ -247,6 +245,15 @@ public final class HealthMonitor implements AutoCloseable {
     }
     slowBytes = log.slowBytes();
     return faults;
+  }
+
+  /**
+   * Returns a number that changes while the entry after an index is on its way. A large entry can
+   * take long, but the members that lack it then report bytes that arrive. The progress of the
+   * other members says nothing about it.
+   */
+  private long progressAfter(long index) {
+    return index + links.logProgress(peer -> replicator.matchIndex(peer) <= index);
   }
 
   private void assessLeader(Leadership leadership, List<HealthFault> faults, long nowNanos) {

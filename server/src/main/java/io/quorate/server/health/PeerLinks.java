@@ -103,9 +103,12 @@ public final class PeerLinks {
     return statuses;
   }
 
-  /** Returns a number that changes whenever another member reports progress with its log. */
-  long logProgress() {
-    return reports.values().stream().mapToLong(HealthReport::getLogProgress).sum();
+  /** Returns a number that changes whenever one of these peers reports progress with its log. */
+  long logProgress(Predicate<String> peers) {
+    return reports.entrySet().stream()
+        .filter(report -> peers.test(report.getKey()))
+        .mapToLong(report -> report.getValue().getLogProgress())
+        .sum();
   }
 
   /** Records a peer's request or response. Thread-safe. */
