@@ -3,6 +3,7 @@ package io.quorate.e2e.node;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -104,6 +105,22 @@ class ReadinessIT {
           return leader.log().contains("commit fault");
         });
     cluster.network().heal();
+  }
+
+  @Test
+  void aPrimaryWithASlowDiskReportsItsFaultAndKeepsAcceptingWrites() {
+    start(builder().nodes(2).primary("async").set("disk.stall_timeout", "200ms"));
+    var primary = cluster.leader();
+    primary.faults().slowDisk(ofMillis(800));
+    await().until(() -> hasFault(primary, "disk"));
+
+    var reason = reports.status().orElseThrow().health().reason().orElse("");
+    assertAll(
+        () -> assertTrue(reason.contains(primary.name()) && reason.contains("disk"), reason),
+        () -> {
+          for (var i = 0; i < 2; i++) primary.direct().put("key", "value", Cluster.TIMEOUT);
+        });
+    primary.faults().end();
   }
 
   @Test

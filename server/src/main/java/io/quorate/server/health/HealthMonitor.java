@@ -58,8 +58,11 @@ public final class HealthMonitor implements AutoCloseable {
   private volatile List<HealthFault> polledFaults = List.of();
   private volatile HealthReport report = HealthReport.getDefaultInstance();
 
-  /** Whether this node leads followers that can replace it. Those of 1.0.0-rc.2 cannot. */
-  private volatile boolean isReplaceable;
+  /**
+   * Whether a hanging disk fences this node. That is pointless if no other voter could take over,
+   * and needless if the followers can replace the leader, which those of 1.0.0-rc.2 cannot.
+   */
+  private volatile boolean diskFences;
 
   /** Whether this node is a faulty leader that has not noticed the election of its successor. */
   private volatile boolean superseded;
@@ -264,9 +267,10 @@ public final class HealthMonitor implements AutoCloseable {
             : others.getOrDefault(leadership.leader(), NodeStatus.getDefaultInstance());
     Optional<HealthFault> fault =
         assessment.findFault(leadership, leader, faults, timeout, nowNanos);
-    boolean leadsOtherVoters =
-        leadership.isLeader() && replicator.membership().allVoters().count() > 1;
-    isReplaceable = leadsOtherVoters && replicator.membership().isMajority(others.keySet());
+    boolean hasElections = replicator.membership().allVoters().count() > 1;
+    boolean leadsOtherVoters = leadership.isLeader() && hasElections;
+    diskFences =
+        hasElections && !(leadsOtherVoters && replicator.membership().isMajority(others.keySet()));
     superseded =
         leadsOtherVoters
             && (superseded || fault.isPresent())
@@ -337,7 +341,7 @@ public final class HealthMonitor implements AutoCloseable {
         watchdog
             .stuckReason()
             .or(() -> Optional.of("another leader has been elected").filter(_ -> superseded))
-            .or(() -> hangingDisk().filter(_ -> !isReplaceable));
+            .or(() -> hangingDisk().filter(_ -> diskFences));
     if (reason.isPresent() != fenced) {
       fenced = reason.isPresent();
       reason.ifPresentOrElse(replicator::fence, replicator::unfence);

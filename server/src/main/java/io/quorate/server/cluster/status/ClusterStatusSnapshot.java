@@ -306,6 +306,11 @@ record ClusterStatusSnapshot(
                 "the primary %s has halted; run `quorate failover --dry-run`. Cause: %s"
                     .formatted(primary.getId(), primary.getReason()));
           }
+          if (primary != null && NodeState.of(primary) == NodeState.DISK_STALLED) {
+            return Optional.of(
+                "the primary %s is %s: %s; fix its disk, or run `quorate failover --dry-run`"
+                    .formatted(primary.getId(), primary.getState(), primary.getReason()));
+          }
         }
         return Optional.of(
             UnreachablePrimaryAdvice.advice(
