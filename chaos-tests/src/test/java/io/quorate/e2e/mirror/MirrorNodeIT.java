@@ -294,6 +294,23 @@ class MirrorNodeIT {
   }
 
   @Test
+  void aMirrorReturnsLessOftenToAPreferredUpstreamThatKeepsFailing() throws Exception {
+    startRoot();
+    ClusterNode middle = mirror("middle", root);
+    ClusterNode leaf = mirror("leaf", middle);
+    long startNanos = System.nanoTime();
+    for (int i = 0; i < 3; i++) {
+      await().ignoreExceptions().until(() -> get(leaf, LINEARIZABLE).equals("first"));
+      middle.terminate();
+      awaitUpstream(leaf, "n1");
+      cluster.start("middle");
+      awaitUpstream(leaf, "middle");
+    }
+    // The first return delays the second by 2 s, and the second delays the third by 4 s.
+    assertTrue(System.nanoTime() - startNanos > Duration.ofSeconds(1 + 2 + 4).toNanos());
+  }
+
+  @Test
   void aMirrorLeavesASilentUpstream() throws Exception {
     startRoot();
     ClusterNode mirror = mirror("mirror", root);

@@ -39,12 +39,18 @@ final class UpstreamSelector {
   private static final Duration MAX_BACKOFF = Duration.ofMinutes(1);
 
   /** Delays the next switch to an upstream that was chosen before, but was not healthy. */
-  private record Backoff(Duration delay, Deadline until) {}
+  private record Backoff(Duration delay, Deadline until, Deadline expiry) {}
 
   private final MirrorContext context;
   private final NodeConfig config;
   private final LogShippingClient client;
   private final Map<String, Backoff> backoffs = new HashMap<>();
+
+  /**
+   * The delays for leaving a working upstream for a preferred one. A confirmation does not reset
+   * them, because an upstream that half works delivers one before it fails again.
+   */
+  private final Map<String, Backoff> returnBackoffs = new HashMap<>();
 
   /** The probes of the current round, in order of preference. */
   private final Map<String, CompletableFuture<Boolean>> probes = new LinkedHashMap<>();
@@ -135,11 +141,16 @@ final class UpstreamSelector {
     probes.clear();
     Optional<String> best =
         alternatives(current, stale).stream().filter(healthy::contains).findFirst();
-    best.ifPresent(address -> backoffs.compute(address, (_, previous) -> next(previous)));
+    best.ifPresent(address -> backoffs(stale).compute(address, (_, previous) -> next(previous)));
     return best;
   }
 
+  private Map<String, Backoff> backoffs(boolean stale) {
+    return stale ? backoffs : returnBackoffs;
+  }
+
   private List<String> alternatives(String current, boolean stale) {
+    Map<String, Backoff> delays = backoffs(stale);
     Set<String> below =
         context.descendants().mirrors().stream()
             .filter(MirrorReports::isReachable)
@@ -149,7 +160,7 @@ final class UpstreamSelector {
             ? all().stream()
             : config.upstreams().stream().takeWhile(it -> !it.equals(current)))
         .filter(address -> !address.equals(current) && !below.contains(address))
-        .filter(address -> !backoffs.containsKey(address) || backoffs.get(address).until().isPast())
+        .filter(address -> !delays.containsKey(address) || delays.get(address).until().isPast())
         .toList();
   }
 
@@ -177,8 +188,10 @@ final class UpstreamSelector {
   }
 
   private static Backoff next(@Nullable Backoff previous) {
-    Duration doubled = (previous == null ? PROBE_INTERVAL : previous.delay()).multipliedBy(2);
+    Duration doubled =
+        (previous == null || previous.expiry().isPast() ? PROBE_INTERVAL : previous.delay())
+            .multipliedBy(2);
     Duration delay = Collections.min(List.of(doubled, MAX_BACKOFF));
-    return new Backoff(delay, Deadline.after(delay));
+    return new Backoff(delay, Deadline.after(delay), Deadline.after(delay.plus(MAX_BACKOFF)));
   }
 }
