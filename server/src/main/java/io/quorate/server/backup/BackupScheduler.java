@@ -437,7 +437,10 @@ public final class BackupScheduler implements AutoCloseable {
     } catch (IOException | RuntimeException e) {
       int keep = config.get(BackupSettings.RETENTION);
       try {
-        if (keep > 0 && !Thread.currentThread().isInterrupted()) {
+        // A prune would initialize the empty directory that an unmounted disk leaves.
+        if (keep > 0
+            && !Thread.currentThread().isInterrupted()
+            && repository.repository().isInitialized()) {
           repository.pruneScheduled(keep, source.groupId(), null);
         }
       } catch (IOException | RuntimeException pruneFailure) {

@@ -55,7 +55,8 @@ record PruneJob(
       Repository raw = store.repository().withoutKey();
       // Without the marker, the directory may have been named by mistake.
       boolean isMarked = raw.contains(FormatMarker.NAME);
-      if (isMarked) {
+      // Encrypted backups are staged elsewhere, so the directory could only be somebody else's.
+      if (isMarked && store.keyId().isEmpty()) {
         DurableFiles.deleteTree(raw.scratch());
       }
       if (all.isEmpty()) {

@@ -49,6 +49,7 @@ class BackupSchedulerPollTest {
   private GroupSpec group = new GroupSpec(SourceNode.GROUP, 1, List.of());
   private Duration elapsed = Duration.ZERO;
   private boolean rejectsManifests;
+  private boolean unmounts;
 
   @BeforeEach
   void open() throws IOException {
@@ -88,6 +89,32 @@ class BackupSchedulerPollTest {
     assertEquals("No space left on device", status(scheduler).getError());
     assertEquals(objects, backups.repository().list(Repository.OBJECTS));
     backups.verify(manual);
+  }
+
+  @Test
+  void aBackupWhoseDiskIsUnmountedInitializesNoRepository() throws Exception {
+    var _ = manualBackup();
+    var scheduler = scheduler("");
+    elapsed = INTERVAL.multipliedBy(2);
+    node.put("key", "later");
+    rejectsManifests = true;
+    unmounts = true;
+
+    assertFalse(scheduler.poll());
+
+    assertFalse(backups.repository().isInitialized());
+  }
+
+  @Test
+  void aPruneOfAnEncryptedRepositoryKeepsAForeignIncomingDirectory() throws Exception {
+    Path key = Files.writeString(temp.resolve("key"), "0123456789abcdef".repeat(4));
+    backups = BackupStore.open(temp.resolve("repository").toString(), key, ProgressListener.NONE);
+    var _ = manualBackup();
+    Path foreign = Files.createDirectories(temp.resolve("repository/incoming/foreign"));
+
+    var _ = backups.prune(1, false);
+
+    assertTrue(Files.exists(foreign));
   }
 
   @Test
@@ -260,6 +287,9 @@ class BackupSchedulerPollTest {
               if (rejectsManifests
                   && method.getName().equals("put")
                   && arguments[0].toString().startsWith("backups/")) {
+                if (unmounts) {
+                  Files.move(temp.resolve("repository"), temp.resolve("unmounted"));
+                }
                 throw new IOException("No space left on device");
               }
               return method.getName().equals("withoutKey")
