@@ -72,7 +72,7 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
 
   /**
    * Returns a copy without the appointed primary's reply if only that primary has its last entries,
-   * and the replicas prove that it has acknowledged none of them. An epoch that starts from those
+   * and the replicas show that it has acknowledged none of them. An epoch that starts from those
    * entries would need the primary to replicate them, which it may be unable to do. Ignoring a
    * reply is as safe as losing it, provided that the remaining members are a quorum.
    *
