@@ -3,6 +3,7 @@ package io.quorate.e2e.etcd;
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.quorate.chaos.Privileged;
@@ -11,6 +12,9 @@ import io.quorate.chaos.fault.FaultInjectionPrivileges;
 import io.quorate.chaos.fault.TmpfsDisk;
 import io.quorate.etcd.proto.DeleteRangeRequest;
 import io.quorate.etcd.proto.KVGrpc;
+import io.quorate.etcd.proto.LeaseGrantRequest;
+import io.quorate.etcd.proto.LeaseGrpc;
+import io.quorate.etcd.proto.LeaseRevokeRequest;
 import io.quorate.etcd.proto.PutRequest;
 import io.quorate.store.RocksLibrary;
 import java.util.ArrayList;
@@ -49,6 +53,13 @@ class EtcdDiskReserveIT {
           var leader = cluster.leader();
           var etcd = EtcdStubs.connect(cluster, leader);
           fill(etcd);
+          var leases = LeaseGrpc.newBlockingStub(etcd.channel());
+          long lease =
+              leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build()).getID();
+          var _ =
+              etcd.kv()
+                  .put(
+                      PutRequest.newBuilder().setKey(copyFromUtf8("lock")).setLease(lease).build());
           await().until(() -> leader.server().status().getLogBytes() < 24 << 20);
           for (var disk : disks) {
             disk.fillLeaving(72 << 20);
@@ -58,8 +69,12 @@ class EtcdDiskReserveIT {
           var deletes =
               IntStream.range(0, PREFIXES).mapToObj(i -> kv.deleteRange(range(i))).toList();
 
+          var revoked = leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
           for (var delete : deletes) {
             assertEquals(KEYS, delete.get().getDeleted());
+            assertTrue(
+                delete.get().getHeader().getRevision() < revoked.getHeader().getRevision(),
+                "the revocation overtook a delete");
           }
           assertEquals(0, leader.log().count("space left"));
           for (var disk : disks) {

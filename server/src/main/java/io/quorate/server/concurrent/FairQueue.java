@@ -56,10 +56,12 @@ public final class FairQueue<T extends FairQueue.Request> {
     }
   }
 
-  /** Removes and returns the next request of an eligible client, or null if there is none. */
-  public @Nullable T poll(Predicate<ClientKey> isEligible) {
+  /**
+   * Removes and returns the next eligible request, or null. No request overtakes its own client's.
+   */
+  public @Nullable T poll(Predicate<? super T> isEligible) {
     Flow flow = schedule.isEmpty() ? null : schedule.first();
-    while (flow != null && !isEligible.test(flow.requests.first().client())) {
+    while (flow != null && !isEligible.test(flow.requests.first())) {
       flow = schedule.higher(flow);
     }
     if (flow == null) {

@@ -53,7 +53,7 @@ public final class FairSemaphore {
     Multiset<ClientKey> held = holders;
     Permit next =
         held.size() < permits.getAsInt()
-            ? waiting.poll(client -> held.count(client) < permitsPerClient)
+            ? waiting.poll(waiter -> held.count(waiter.client()) < permitsPerClient)
             : null;
     if (next != null) {
       held.add(next.client);

@@ -145,7 +145,8 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
             (_, _) -> {},
             ticker,
             EarlyAckPolicy.none(),
-            ReplicaPacer.none());
+            ReplicaPacer.none(),
+            LargeWriteLimiter.none());
     return new WriteService(
         member,
         resources.add(proposer),
@@ -157,8 +158,7 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
         Optional::empty,
         _ -> false,
         admission.authorizer(),
-        admission.process().requests(),
-        LargeWriteLimiter.none());
+        admission.process().requests());
   }
 
   private static <T> CompletableFuture<T> unsupported() {

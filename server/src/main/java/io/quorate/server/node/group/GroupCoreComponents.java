@@ -41,6 +41,7 @@ import io.quorate.server.ratis.RaftMemberSupervisor;
 import io.quorate.server.ratis.RatisGroup;
 import io.quorate.server.replication.snapshot.SnapshotFetcher;
 import io.quorate.server.request.write.EarlyAckPolicy;
+import io.quorate.server.request.write.LargeWriteLimiter;
 import io.quorate.server.request.write.Proposer;
 import io.quorate.server.request.write.ReplicaPacer;
 import io.quorate.server.rpc.Dialer;
@@ -251,7 +252,16 @@ final class GroupCoreComponents implements Proposer.Source {
                 state
                     .query(engine -> engine.sessionCapacity(session, timeMs))
                     .orElse(SessionCapacity.NONE)),
-        ReplicaPacer.of(replicator));
+        ReplicaPacer.of(replicator),
+        new LargeWriteLimiter(
+            node.disk()::usage,
+            () ->
+                isLeader()
+                    && state
+                        .query(Engine::settings)
+                        .filter(it -> it.etcdApi() && it.recordsPrevious())
+                        .isPresent(),
+            System::nanoTime));
   }
 
   @Override

@@ -18,7 +18,6 @@ import io.quorate.server.api.WriteApi;
 import io.quorate.server.cluster.status.DiskFullPolicy;
 import io.quorate.server.config.EtcdSettings;
 import io.quorate.server.config.RequestSettings;
-import io.quorate.server.config.WatchSettings;
 import io.quorate.server.health.ReadProbe;
 import io.quorate.server.raft.CommitPolicy;
 import io.quorate.server.raft.LeaderChangeNotifier;
@@ -34,7 +33,6 @@ import io.quorate.server.request.read.MemberReadSource;
 import io.quorate.server.request.read.ReadService;
 import io.quorate.server.request.read.WitnessReadRejector;
 import io.quorate.server.request.watch.WatchManager;
-import io.quorate.server.request.write.LargeWriteLimiter;
 import io.quorate.server.request.write.TracedForwarder;
 import io.quorate.server.request.write.WriteConcernWaiter;
 import io.quorate.server.request.write.WriteForwarder;
@@ -188,15 +186,7 @@ final class RequestPipeline {
         this::writeRejection,
         this::isRecorded,
         core.node.authorizer(),
-        core.node.process().requests(),
-        new LargeWriteLimiter(
-            core.config.get(EtcdSettings.ENABLED) && core.config.get(WatchSettings.PREVIOUS_VALUES),
-            core.node.disk()::usage,
-            () ->
-                core.isLeader()
-                    && core.state
-                        .query(engine -> engine.settings().recordsPrevious())
-                        .orElse(false)));
+        core.node.process().requests());
   }
 
   /** Returns the error for requests that need the leader, which a halted node will never find. */

@@ -1,26 +1,21 @@
 package io.quorate.server.request.write;
 
+import io.quorate.command.ProposedCommand;
 import io.quorate.proto.OperationInfo;
 import io.quorate.proto.v1.Operation;
-import io.quorate.proto.v1.Outcome;
-import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.Deadline;
-import io.quorate.server.api.RequestException;
 import io.quorate.server.storage.disk.DiskUsage;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delays the leader's large writes, so that their copies of previous values fit on the disk. The
- * reserve holds the copies of only one, and a delete is never rejected. See "The disk reserve" in
- * docs/development/design/storage.md. Thread-safe.
+ * Decides when the proposer may take a large write, so that its copies of previous values fit on
+ * the leader's disk. The reserve holds the copies of only one, and a delete is never rejected. See
+ * "The disk reserve" in docs/development/design/storage.md. Used only by the proposer's thread.
  */
 public final class LargeWriteLimiter {
   /** The most previous values that one operation copies to the change log. */
@@ -32,105 +27,57 @@ public final class LargeWriteLimiter {
   /** How long the cluster gets to stop copying, or to move the leadership, on a full disk. */
   private static final Duration MAX_FULL_DISK_DELAY = Duration.ofSeconds(3);
 
-  private static final long POLL_INTERVAL_MS = 50;
-
-  private final boolean enabled;
   private final Supplier<DiskUsage> disk;
   private final BooleanSupplier copiesPrevious;
+  private final LongSupplier nanoTime;
 
-  /** Held by the write that is admitted next. */
-  private final ReentrantLock turn = new ReentrantLock(true);
-
-  private final Semaphore finished = new Semaphore(0);
-  private final AtomicInteger inFlight = new AtomicInteger();
-
-  /** When the next write is admitted despite a full disk. Guarded by {@link #turn}. */
+  /** When a write is admitted although the disk is full, or null if it is not. */
   private @Nullable Deadline fullDiskDelay;
 
   /**
    * Creates a limiter.
    *
-   * @param enabled whether this node's settings allow large writes with previous values
-   * @param copiesPrevious whether a write that this node proposes now copies them; may block
+   * @param copiesPrevious whether this node leads a cluster in which large writes copy previous
+   *     values
    */
   public LargeWriteLimiter(
-      boolean enabled, Supplier<DiskUsage> disk, BooleanSupplier copiesPrevious) {
-    this.enabled = enabled;
+      Supplier<DiskUsage> disk, BooleanSupplier copiesPrevious, LongSupplier nanoTime) {
     this.disk = disk;
     this.copiesPrevious = copiesPrevious;
+    this.nanoTime = nanoTime;
   }
 
-  /** Returns a limiter that applies to no write. */
+  /** Returns a limiter that delays no write. */
   public static LargeWriteLimiter none() {
-    return new LargeWriteLimiter(false, () -> new DiskUsage(0, 0, 0, false), () -> false);
+    return new LargeWriteLimiter(
+        () -> new DiskUsage(0, 0, 0, false), () -> false, System::nanoTime);
   }
 
   /** Returns whether a write may copy more previous values than the normal work limit allows. */
-  boolean appliesTo(WriteRequest write) {
-    if (!enabled || write.getSessionId() != 0 || write.hasIdempotencyKey()) {
+  static boolean appliesTo(ProposedCommand write) {
+    if (write.sessionId() != 0 || write.idempotencyKey() != null || write.operation().hasPut()) {
       return false;
     }
-    List<Operation> steps = OperationInfo.steps(write.getOperation());
+    List<Operation> steps = OperationInfo.steps(write.operation());
     return steps.size() > MAX_SMALL_STEPS
         || steps.stream().anyMatch(step -> step.getDeleteRange().getComplete());
   }
 
-  /**
-   * Blocks until a write may be proposed. The caller must then call {@link #release}.
-   *
-   * @throws RequestException if the deadline passes first
-   */
-  void acquire(Deadline deadline) {
-    try {
-      if (!turn.tryLock(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS)) {
-        throw timeout();
-      }
-      try {
-        awaitRoom(deadline);
-        inFlight.incrementAndGet();
-      } finally {
-        turn.unlock();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw RequestException.unavailable("the node is stopping");
+  /** Returns whether a large write may join the given number of unapplied entries that have one. */
+  boolean admits(long unapplied) {
+    if (!copiesPrevious.getAsBoolean()) {
+      fullDiskDelay = null;
+      return true;
     }
-  }
-
-  private void awaitRoom(Deadline deadline) throws InterruptedException {
-    while (true) {
-      finished.drainPermits();
-      int others = inFlight.get();
-      DiskUsage usage = disk.get();
-      // Copying may resume at any time, so the writes take turns even while it is off.
-      if (usage.availableBytes() - others * MAX_COPIED_BYTES >= usage.minFreeBytes()
-          || (others == 0 && mayUseReserve())) {
-        fullDiskDelay = null;
-        return;
-      }
-      if (deadline.isPast()) {
-        throw timeout();
-      }
-      var _ = finished.tryAcquire(POLL_INTERVAL_MS, TimeUnit.MILLISECONDS);
+    DiskUsage usage = disk.get();
+    long spareBytes = usage.availableBytes() - usage.minFreeBytes();
+    if (spareBytes >= 0 || unapplied > 0) {
+      fullDiskDelay = null;
+      return spareBytes >= unapplied * MAX_COPIED_BYTES;
     }
-  }
-
-  private boolean mayUseReserve() {
     if (fullDiskDelay == null) {
-      fullDiskDelay = Deadline.after(MAX_FULL_DISK_DELAY);
+      fullDiskDelay = Deadline.after(MAX_FULL_DISK_DELAY, nanoTime);
     }
-    return fullDiskDelay.isPast() || !copiesPrevious.getAsBoolean();
-  }
-
-  void release() {
-    inFlight.decrementAndGet();
-    finished.release();
-  }
-
-  private static RequestException timeout() {
-    return RequestException.timeout(
-        Outcome.NOT_APPLIED,
-        "the deadline passed while the write waited for other large writes, because the leader's"
-            + " disk is nearly full");
+    return fullDiskDelay.isPast();
   }
 }

@@ -150,6 +150,7 @@ public final class Proposer implements AutoCloseable {
   private final EntryListener listener;
   private final EarlyAckPolicy earlyAckPolicy;
   private final ReplicaPacer pacer;
+  private final LargeWriteLimiter largeWrites;
   private final WriteQueue<Item> queue;
 
   /**
@@ -192,6 +193,7 @@ public final class Proposer implements AutoCloseable {
   /** A pending command, with the future that delivers its result to the caller. */
   static final class Item extends WriteQueue.Write {
     final ProposedCommand proposed;
+    final boolean isLarge;
     final Deadline deadline;
     final Executor replyExecutor;
     final CompletableFuture<ProposalResult> future = new CompletableFuture<>();
@@ -236,6 +238,7 @@ public final class Proposer implements AutoCloseable {
         Executor replyExecutor) {
       super(caller, priority, bytes);
       this.proposed = proposed;
+      this.isLarge = LargeWriteLimiter.appliesTo(proposed);
       this.deadline = deadline;
       this.replyExecutor = replyExecutor;
     }
@@ -283,6 +286,7 @@ public final class Proposer implements AutoCloseable {
     final List<ProposalTrace> traces = new ArrayList<>();
     final int version;
     long bytes;
+    boolean hasLargeWrite;
 
     /**
      * Whether some commands in this log entry were acknowledged to clients before the commit, as
@@ -303,6 +307,7 @@ public final class Proposer implements AutoCloseable {
 
     void add(Item item) {
       item.offset = items.size();
+      hasLargeWrite |= item.isLarge;
       items.add(item);
       byExecutor.computeIfAbsent(item.replyExecutor, executor -> new ArrayList<>()).add(item);
       bytes += item.bytes;
@@ -333,8 +338,10 @@ public final class Proposer implements AutoCloseable {
       EntryListener listener,
       Ticker ticker,
       EarlyAckPolicy earlyAckPolicy,
-      ReplicaPacer pacer) {
+      ReplicaPacer pacer,
+      LargeWriteLimiter largeWrites) {
     this.pacer = pacer;
+    this.largeWrites = largeWrites;
     this.earlyAckPolicy = earlyAckPolicy;
     this.nanoTime = nanoTime;
     this.listener = listener;
@@ -480,7 +487,13 @@ public final class Proposer implements AutoCloseable {
     if (exclusive != null) {
       return List.of(exclusive);
     }
-    return canSubmit ? queue.take(bounds.entryCommands(), bounds.entryBytes()) : List.of();
+    if (!canSubmit) {
+      return List.of();
+    }
+    boolean admitsLarge =
+        largeWrites.admits(submitted.stream().filter(batch -> batch.hasLargeWrite).count());
+    return queue.take(
+        bounds.entryCommands(), bounds.entryBytes(), item -> admitsLarge || !item.isLarge);
   }
 
   private boolean mayRunAhead() {

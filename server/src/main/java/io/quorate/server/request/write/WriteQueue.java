@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -81,9 +82,13 @@ final class WriteQueue<T extends WriteQueue.Write> {
       this.capacity = new FairLimit(maxBytes);
     }
 
-    @Nullable T peek() {
+    @Nullable T peek(Predicate<T> isEligible) {
+      if (head != null && !isEligible.test(head)) {
+        queue.add(head);
+        head = null;
+      }
       if (head == null) {
-        head = queue.poll(_ -> true);
+        head = queue.poll(isEligible);
       }
       return head != null && window.hasRoom(head.bytes) ? head : null;
     }
@@ -158,7 +163,12 @@ final class WriteQueue<T extends WriteQueue.Write> {
    *
    * @param maxBytes the size limit, which does not apply to a batch of one write
    */
-  synchronized List<T> take(int maxWrites, long maxBytes) {
+  List<T> take(int maxWrites, long maxBytes) {
+    return take(maxWrites, maxBytes, _ -> true);
+  }
+
+  /** Like {@link #take(int, long)}, but an ineligible write holds back its client's lane. */
+  synchronized List<T> take(int maxWrites, long maxBytes, Predicate<T> isEligible) {
     List<T> batch = new ArrayList<>();
     long count = maxWrites;
     // Two batches fit in the window, so one can be sent while the other is being completed.
@@ -166,7 +176,7 @@ final class WriteQueue<T extends WriteQueue.Write> {
     long room = maxBytes;
     for (Lane lane : normalFirst ? List.of(normal, urgent) : List.of(urgent, normal)) {
       while (batch.size() < count) {
-        T next = lane.peek();
+        T next = lane.peek(isEligible);
         if (next == null || (next.bytes > room && !batch.isEmpty())) {
           break;
         }
@@ -180,7 +190,8 @@ final class WriteQueue<T extends WriteQueue.Write> {
       }
     }
     if (!batch.isEmpty()) {
-      normalFirst = batch.getFirst().priority != WritePriority.NORMAL && normal.peek() != null;
+      normalFirst =
+          batch.getFirst().priority != WritePriority.NORMAL && normal.peek(isEligible) != null;
     }
     // The engine defers the end of an expensive batch, so no write may always come last.
     batch.sort(Comparator.comparingInt((Write write) -> -write.retries));

@@ -1,7 +1,5 @@
 package io.quorate.server.request.write;
 
-import static java.util.function.Predicate.not;
-
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
 import io.quorate.command.Command.ClientOperation;
@@ -59,7 +57,6 @@ public final class WriteService implements WriteApi {
   private final Predicate<RequestId> isRecorded;
   private final Authorizer authorizer;
   private final RequestMemoryLimiter memory;
-  private final LargeWriteLimiter largeWrites;
 
   /**
    * Creates the service that handles the client writes that this node receives.
@@ -82,9 +79,7 @@ public final class WriteService implements WriteApi {
       Supplier<Optional<WriteRejection>> rejection,
       Predicate<RequestId> isRecorded,
       Authorizer authorizer,
-      RequestMemoryLimiter memory,
-      LargeWriteLimiter largeWrites) {
-    this.largeWrites = largeWrites;
+      RequestMemoryLimiter memory) {
     this.isRecorded = isRecorded;
     this.authorizer = authorizer;
     this.memory = memory;
@@ -139,42 +134,10 @@ public final class WriteService implements WriteApi {
     return proposeAll(writes, call, replyExecutor);
   }
 
-  /** Proposes writes on this node. Only a large write that has had to wait may be forwarded. */
+  /** Proposes writes on this node, without ever forwarding them. */
   public List<CompletableFuture<WriteReply>> proposeAll(
       List<WriteRequest> writes, RequestContext call, Executor replyExecutor) {
-    if (writes.stream().noneMatch(largeWrites::appliesTo)) {
-      return propose(writes, rejection.get(), call, replyExecutor);
-    }
-    List<WriteRequest> small = writes.stream().filter(not(largeWrites::appliesTo)).toList();
-    var smallReplies = propose(small, rejection.get(), call, replyExecutor).iterator();
-    List<CompletableFuture<WriteReply>> all = new ArrayList<>(writes.size());
-    for (WriteRequest write : writes) {
-      all.add(
-          largeWrites.appliesTo(write)
-              ? proposeLarge(write, call, replyExecutor)
-              : smallReplies.next());
-    }
-    return all;
-  }
-
-  private CompletableFuture<WriteReply> proposeLarge(
-      WriteRequest write, RequestContext call, Executor replyExecutor) {
-    RequestContext limited =
-        call.withDeadline(Deadline.ofRequest(write.getTimeoutMs()).orEarlier(call.deadline()));
-    return AsyncCalls.<WriteReply>callOn(
-            AsyncCalls.VIRTUAL_THREADS,
-            () -> {
-              largeWrites.acquire(limited.deadline());
-              // A leader with a full disk may have transferred its leadership meanwhile.
-              if (!consensus.leadership().isLeader()) {
-                largeWrites.release();
-                return route(List.of(write), limited, replyExecutor).getFirst();
-              }
-              return AsyncCalls.call(() ->
-                      propose(List.of(write), rejection.get(), limited, replyExecutor).getFirst())
-                  .whenComplete((_, _) -> largeWrites.release());
-            })
-        .whenCompleteAsync((_, _) -> {}, task -> AsyncCalls.executeOrRun(replyExecutor, task));
+    return propose(writes, rejection.get(), call, replyExecutor);
   }
 
   private List<CompletableFuture<WriteReply>> propose(

@@ -1,13 +1,12 @@
 package io.quorate.server.request.write;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.TextFormat;
-import io.quorate.proto.v1.Outcome;
-import io.quorate.proto.v1.WriteRequest;
-import io.quorate.server.api.Deadline;
-import io.quorate.server.api.RequestException;
+import io.quorate.command.Command;
+import io.quorate.command.ProposedCommand;
+import io.quorate.proto.v1.Operation;
 import io.quorate.server.storage.disk.DiskUsage;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -15,58 +14,52 @@ import org.junit.jupiter.api.Test;
 class LargeWriteLimiterTest {
   private long availableMib = 400;
   private boolean copies = true;
+  private long nanos;
   private final LargeWriteLimiter limiter =
       new LargeWriteLimiter(
-          true, () -> new DiskUsage(availableMib << 20, 1L << 40, 256 << 20, false), () -> copies);
-
-  private void acquireAtOnce() {
-    limiter.acquire(Deadline.after(Duration.ZERO));
-  }
-
-  private void assertWaits() {
-    var failure = assertThrows(RequestException.class, this::acquireAtOnce);
-    assertEquals(Outcome.NOT_APPLIED, failure.error().getOutcome());
-  }
+          () -> new DiskUsage(availableMib << 20, 1L << 40, 256 << 20, false),
+          () -> copies,
+          () -> nanos);
 
   @Test
   void admitsAWriteIfTheOthersFitAboveTheReserve() {
-    acquireAtOnce();
-    acquireAtOnce();
-    assertWaits();
-    limiter.release();
-    acquireAtOnce();
+    assertTrue(limiter.admits(0));
+    assertTrue(limiter.admits(1));
+    assertFalse(limiter.admits(2));
   }
 
   @Test
-  void onAFullDiskWritesTakeTurnsOnceCopyingHasStopped() {
+  void onAFullDiskAWriteWaitsUntilCopyingHasStopped() {
     availableMib = 200;
-    assertWaits();
+    assertFalse(limiter.admits(0));
     copies = false;
-    acquireAtOnce();
-    assertWaits();
+    assertTrue(limiter.admits(0));
   }
 
   @Test
-  void aFullDiskOnlyDelaysAWrite() {
+  void aFullDiskOnlyDelaysEachWrite() {
     availableMib = 200;
-    limiter.acquire(Deadline.after(Duration.ofSeconds(30)));
-    limiter.release();
-    assertWaits();
+    assertFalse(limiter.admits(0));
+    nanos += Duration.ofSeconds(4).toNanos();
+    assertTrue(limiter.admits(0));
+    assertFalse(limiter.admits(1));
+    assertFalse(limiter.admits(0));
   }
 
   @Test
   void appliesOnlyToWritesThatMayBeLarge() throws Exception {
     String step = "then { delete { key: 'a' } } ";
-    assertApplies(true, "operation { delete_range { complete: true } }");
-    assertApplies(
-        true, "operation { transaction { otherwise { delete_range { complete: true } } } }");
-    assertApplies(true, "operation { transaction { " + step.repeat(17) + "} }");
-    assertApplies(false, "operation { transaction { " + step.repeat(16) + "} }");
-    assertApplies(false, "operation { delete_range {} }");
-    assertApplies(false, "session_id: 1 operation { delete_range { complete: true } }");
+    String range = "delete_range { start: 'a' end: 'b' complete: true }";
+    assertTrue(applies(0, range));
+    assertTrue(applies(0, "transaction { otherwise { " + range + " } }"));
+    assertTrue(applies(0, "transaction { " + step.repeat(17) + "}"));
+    assertFalse(applies(0, "transaction { " + step.repeat(16) + "}"));
+    assertFalse(applies(0, "delete_range { start: 'a' end: 'b' }"));
+    assertFalse(applies(1, range));
   }
 
-  private void assertApplies(boolean expected, String write) throws Exception {
-    assertEquals(expected, limiter.appliesTo(TextFormat.parse(write, WriteRequest.class)), write);
+  private static boolean applies(long session, String operation) throws Exception {
+    var command = new Command.ClientOperation(TextFormat.parse(operation, Operation.class));
+    return LargeWriteLimiter.appliesTo(new ProposedCommand(session, session, 0, command));
   }
 }

@@ -28,7 +28,8 @@ final class TestProposers {
         (_, _) -> {},
         ticker,
         EarlyAckPolicy.none(),
-        ReplicaPacer.none());
+        ReplicaPacer.none(),
+        LargeWriteLimiter.none());
   }
 
   private record EmptyState(IntSupplier version, LongSupplier timeMs) implements Proposer.Source {

@@ -74,8 +74,7 @@ class WriteConcernWaiterTest {
           Optional::empty,
           _ -> false,
           Authorizer.DISABLED,
-          ProcessResources.unshared().requests(),
-          LargeWriteLimiter.none());
+          ProcessResources.unshared().requests());
 
   @Test
   void aWitnessDoesNotCountTowardWriteConcerns() {

@@ -75,8 +75,7 @@ class WriteServiceTest {
           Optional::empty,
           _ -> false,
           Authorizer.DISABLED,
-          ProcessResources.unshared().requests(),
-          LargeWriteLimiter.none());
+          ProcessResources.unshared().requests());
 
   @BeforeEach
   void commitImmediately() {
