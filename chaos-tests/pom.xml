@@ -173,8 +173,8 @@
   </build>
 
   <profiles>
-    <!-- This module's forks use both cores, so the frameworks' test suites must finish first. The dependencies only order a
-         parallel build, and add nothing to the class path. The consumer tests overlap its compilation and first tests. -->
+    <!-- This module's forks use both cores, so the frameworks' and the consumers' tests must finish first. The dependencies
+         only order a parallel build, and add nothing to the class path. -->
     <profile>
       <id>integration</id>
       <dependencies>
@@ -207,6 +207,19 @@
         <dependency>
           <groupId>io.quorate</groupId>
           <artifactId>quorate-shedlock</artifactId>
+          <version>${project.version}</version>
+          <type>pom</type>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>io.quorate</groupId>
+          <artifactId>quorate-consumer-tests</artifactId>
           <version>${project.version}</version>
           <type>pom</type>
           <scope>test</scope>

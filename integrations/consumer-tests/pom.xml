@@ -71,6 +71,7 @@
             </executions>
             <configuration>
               <argLine>-XX:TieredStopAtLevel=1 ${test.jvm.args}</argLine>
+              <forkCount>2</forkCount>
               <systemPropertyVariables>
                 <maven.home>${maven.home}</maven.home>
                 <quorate.version>${project.version}</quorate.version>
