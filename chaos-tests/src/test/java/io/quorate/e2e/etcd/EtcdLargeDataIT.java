@@ -11,6 +11,7 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.quorate.chaos.SharedCluster;
+import io.quorate.chaos.Tier;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.etcd.proto.Event;
@@ -25,10 +26,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Reads and deletes more data than fits in the heap of nodes with the smallest memory budget. */
+@Tag(Tier.SERIAL)
 class EtcdLargeDataIT {
   @RegisterExtension
   static final SharedCluster CLUSTER =
