@@ -118,7 +118,11 @@ class ClientScenariosIT {
     setAutoFailover(false);
     clients.allowForFailover();
     connectWithToken();
-    cluster.client().replication().promote(cluster.followers().getLast().name());
+    cluster
+        .client()
+        .replication()
+        .withTimeout(Cluster.TIMEOUT)
+        .promote(cluster.followers().getLast().name());
     verifyClients();
   }
 

@@ -56,7 +56,7 @@ class MirrorIT {
               awaitUpstream(cluster, leaf, "m1");
 
               cluster.node("n1").kill();
-              cluster.client().replication().promote("n2");
+              cluster.client().replication().withTimeout(Cluster.TIMEOUT).promote("n2");
               reader.awaitReads();
               cluster.node("n1").start();
               cluster.awaitAllServing();

@@ -122,7 +122,9 @@ final class PowerCuts {
                       .leader()
                       .equals(other),
               cluster::describe);
-      case PROMOTION -> assertTrue(cluster.client().replication().promote(other).done());
+      case PROMOTION ->
+          assertTrue(
+              cluster.client().replication().withTimeout(Cluster.TIMEOUT).promote(other).done());
       case RESTART -> {
         cluster.nodes().forEach(ClusterNode::kill);
         cluster.nodes().forEach(ClusterNode::start);

@@ -38,7 +38,8 @@ class PromotionIT {
               if (killPrimary) {
                 primary.kill();
               }
-              var promotion = cluster.client().replication().promote(next.name());
+              var promotion =
+                  cluster.client().replication().withTimeout(Cluster.TIMEOUT).promote(next.name());
               (killPrimary ? failovers : planned).add(promotion);
               assertTrue(promotion.done(), promotion::toString);
               assertEquals(next.name(), promotion.to());
