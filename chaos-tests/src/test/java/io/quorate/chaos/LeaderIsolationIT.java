@@ -193,6 +193,9 @@ class LeaderIsolationIT {
     replicating.set(false);
     assertTrue(put(old, "first", Cluster.TIMEOUT).getTentative());
     assertRefused("could not commit its tentative puts", cluster.client().admin()::isolateLeader);
+    replicating.set(true);
+    cluster.client().kv().withWriteConcern(WriteConcern.ALL).put("key", "1");
+    replicating.set(false);
     assertTrue(put(old, "second", Cluster.TIMEOUT).getTentative());
 
     replicating.set(true);
