@@ -230,6 +230,8 @@ class FullDiskIT {
           node.set("backup.repository", repository).start();
 
           node.awaitLogged("plus a reserve of " + (128 << 20), Cluster.TIMEOUT);
+          // A compaction may have used the reserve meanwhile.
+          Objects.requireNonNull(disks.get(node)).free();
         });
   }
 
