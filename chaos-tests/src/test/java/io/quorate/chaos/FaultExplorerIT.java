@@ -58,7 +58,13 @@ class FaultExplorerIT {
     survives("consensus delay:follower");
   }
 
-  static void run(FaultExplorer explorer, long seed) {
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3, 4, 407_012_862, 975_166_721})
+  void survivesThePlanOfASeed(long seed) {
+    run(new FaultExplorer(), seed);
+  }
+
+  private static void run(FaultExplorer explorer, long seed) {
     var plan = Plan.random(new SplittableRandom(seed));
     TestLog.line("seed %d: %s", seed, plan);
     explorer.run(plan, seed);
