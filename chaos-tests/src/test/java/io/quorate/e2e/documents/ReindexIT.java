@@ -166,7 +166,10 @@ class ReindexIT {
     leader.kill();
     until(() -> embedder.embedded(model) > documents / 2 || !first.isAlive());
     embedder.failingModels.add(model);
-    cluster.start(leader.name());
+    leader.start();
+    // The node shares the cores with exact searches and indexing while it applies what it has
+    // missed.
+    cluster.awaitAllServing(Duration.ofMinutes(5));
     int failures = embedder.failures.get();
     until(() -> embedder.failures.get() > failures + 3 || !first.isAlive());
     embedder.failingModels.clear();
