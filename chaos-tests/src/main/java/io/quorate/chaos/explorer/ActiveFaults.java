@@ -42,6 +42,12 @@ final class ActiveFaults {
     forEachLink(node, sent, received);
   }
 
+  /** Discards what a node sends to one other node. */
+  void drop(ClusterNode from, ClusterNode to) {
+    withFaultyLinks.add(from);
+    cluster.network().link(from.name(), to.name()).drop();
+  }
+
   /** Delays what a node receives, which does not impair it. */
   void delay(ClusterNode node) {
     forEachLink(node, _ -> {}, link -> link.delay(LATENCY));

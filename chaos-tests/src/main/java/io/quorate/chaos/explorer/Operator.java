@@ -347,7 +347,7 @@ final class Operator implements AutoCloseable {
     }
     members.stream()
         .filter(other -> other != node && other != leader)
-        .forEach(other -> cluster.network().link(leader.name(), other.name()).drop());
+        .forEach(other -> faults.drop(leader, other));
     var _ = requestRemoval(node);
     awaitEffect(() -> !cluster.readyLeader().equals(Optional.of(leader)));
     return kill(leader);
