@@ -128,8 +128,12 @@ class FullDiskIT {
           await().until(() -> primary.server().status().getLogStartIndex() > 40);
           replica.start();
           replica.awaitLogged("the snapshot needs", Cluster.TIMEOUT);
-          Objects.requireNonNull(disks.get(primary)).fillLeaving(60 << 20);
-          primary.awaitState(NodeStatus.State.DISK_FULL);
+          // Compactions and abandoned snapshots free space, possibly before the node's next check.
+          await()
+              .until(() -> {
+                Objects.requireNonNull(disks.get(primary)).fillLeaving(60 << 20);
+                return cluster.status(primary).state() == NodeStatus.State.DISK_FULL;
+              });
 
           kv.deletePrefix("deleted/");
 
