@@ -18,6 +18,7 @@ import io.quorate.server.config.NodeConfig;
 import io.quorate.server.node.ServerNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
@@ -193,11 +194,15 @@ public final class ClusterNode {
 
   /** Sends a GET request, and returns the status code and the body, separated by a space. */
   public String httpGet(String path) throws IOException, InterruptedException {
-    var request = HttpRequest.newBuilder(security.uri(this, path)).timeout(CLIENT_TIMEOUT).build();
     try (var http = security.newHttpClient()) {
-      var response = http.send(request, HttpResponse.BodyHandlers.ofString());
-      return response.statusCode() + " " + response.body();
+      return httpGet(http, path);
     }
+  }
+
+  private String httpGet(HttpClient http, String path) throws IOException, InterruptedException {
+    var request = HttpRequest.newBuilder(security.uri(this, path)).timeout(CLIENT_TIMEOUT).build();
+    var response = http.send(request, HttpResponse.BodyHandlers.ofString());
+    return response.statusCode() + " " + response.body();
   }
 
   /** Returns the running node of an in-process cluster. */
@@ -310,14 +315,23 @@ public final class ClusterNode {
 
   /** Blocks until the node is ready to serve clients, as its readiness probe reports. */
   public void awaitReady() {
-    Await.until(
+    if (process instanceof InProcessNode node) {
+      awaitReady(node::isReady);
+      return;
+    }
+    // A TLS handshake for each probe would cost a starting node as much CPU time as its replay.
+    try (var http = security.newHttpClient()) {
+      awaitReady(() -> httpGet(http, "/readyz").startsWith("200"));
+    }
+  }
+
+  private void awaitReady(Await.Probe<Boolean> isReady) {
+    Await.withBackoff(
         name + " is ready",
         Cluster.TIMEOUT,
         () -> {
           failIfExited();
-          return process instanceof InProcessNode node
-              ? node.isReady()
-              : httpGet("/readyz").startsWith("200");
+          return isReady.call();
         },
         () -> log().tail(10));
   }
