@@ -2,7 +2,6 @@ package io.quorate.server.replication.promotion;
 
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
-import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.Ballot;
 import io.quorate.server.raft.EpochHistory;
@@ -71,8 +70,7 @@ final class EpochPlanner {
       @Nullable ReplicationModeChange change) {
     // If an election is not safe yet, a temporary primary comes first. Its epoch records the mode
     // to return to, because another coordinator may have to complete the promotion.
-    boolean temporary =
-        elected && !sealed.canStartWithElection(firstPrimary) && sealed.loss().isNone();
+    boolean temporary = elected && sealed.needsTemporaryPrimary(firstPrimary);
     String mode = change == null ? sealed.mode() : change.mode();
     ReplicaSet initialSet =
         initialInSyncSet(sealed, ballot, firstPrimary, elected && !temporary, change);
@@ -91,7 +89,6 @@ final class EpochPlanner {
       String firstPrimary,
       boolean elected,
       @Nullable ReplicationModeChange change) {
-    GroupSpec best = GroupSpec.of(sealed.best().getGroup());
     boolean forced = !sealed.loss().isNone();
     ReplicaSet known = sealed.latestInSyncSet();
     known =
@@ -105,38 +102,16 @@ final class EpochPlanner {
     }
     Set<String> members = new HashSet<>(known.members());
     members.add(firstPrimary);
-    int availableMembers =
-        (int)
-            sealed.byId().values().stream()
-                .filter(reply -> members.contains(reply.getNodeId()) && isPrefix(reply, best))
-                .count();
     return new ReplicaSet(
         firstPrimary,
         members,
         Math.min(
             change == null ? MemberStates.writeQuorum(known) : known.desiredQuorum(),
-            Math.max(1, availableMembers)),
+            Math.max(1, sealed.availableMembers(firstPrimary).size())),
         known.mode().equals("consensus") ? "semi-sync" : known.mode(),
         Math.max(1, known.syncQuorum()),
         forced,
         ballot.epoch());
-  }
-
-  /**
-   * Returns whether the member's applied entries are a prefix of the log that the new primary
-   * starts with. If not, the member must first download a snapshot. The new primary can provide
-   * that snapshot only after enough other members have joined to form its write quorum.
-   */
-  private static boolean isPrefix(PromotionStepReply member, GroupSpec best) {
-    GroupSpec group = GroupSpec.of(member.getGroup());
-    TermIndex highWatermark =
-        new TermIndex(member.getHighWatermarkTerm(), member.getHighWatermarkIndex());
-    return best.history() == null
-        || group.epochId().equals(best.epochId())
-        || best.history()
-            .forkPoint(group)
-            .filter(forkPoint -> highWatermark.compareTo(forkPoint) <= 0)
-            .isPresent();
   }
 
   /**

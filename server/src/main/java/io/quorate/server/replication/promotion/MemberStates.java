@@ -128,6 +128,36 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
     return QuorumCalculator.canStartWithElection(voters, inDoubt());
   }
 
+  /** Returns whether the given member must serve as a fixed primary before an election. */
+  boolean needsTemporaryPrimary(String firstPrimary) {
+    return !canStartWithElection(firstPrimary) && loss().isNone();
+  }
+
+  /** Returns the members that can count toward the first write quorum of the given primary. */
+  Set<String> availableMembers(String firstPrimary) {
+    GroupSpec best = GroupSpec.of(best().getGroup());
+    Set<String> members = Sets.union(latestInSyncSet().members(), Set.of(firstPrimary));
+    return byId.values().stream()
+        .filter(reply -> members.contains(reply.getNodeId()) && isPrefix(reply, best))
+        .map(PromotionStepReply::getNodeId)
+        .collect(Collectors.toSet());
+  }
+
+  /**
+   * Returns whether the member's applied entries are a prefix of the log that the new primary
+   * starts with. If not, the member must first download a snapshot. The new primary can provide
+   * that snapshot only after enough other members have joined to form its write quorum.
+   */
+  private static boolean isPrefix(PromotionStepReply member, GroupSpec best) {
+    GroupSpec group = GroupSpec.of(member.getGroup());
+    return best.history() == null
+        || group.epochId().equals(best.epochId())
+        || best.history()
+            .forkPoint(group)
+            .filter(forkPoint -> highWatermark(member).compareTo(forkPoint) <= 0)
+            .isPresent();
+  }
+
   /** Returns the voters of an epoch with elections that starts from the given member's log. */
   Set<String> nextVoters(String firstPrimary) {
     Set<String> voters = new HashSet<>(latestInSyncSet().members());
@@ -154,9 +184,7 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
    */
   boolean isStuck(String target) {
     String firstPrimary = firstPrimary(target);
-    return !canStartWithElection(firstPrimary)
-        && loss().isNone()
-        && witnesses().contains(firstPrimary);
+    return needsTemporaryPrimary(firstPrimary) && witnesses().contains(firstPrimary);
   }
 
   static TermIndex end(PromotionStepReply reply) {
@@ -402,7 +430,29 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
         + (loss().isNone()
             ? ". No acknowledged writes will be lost" + tentativePutCaveat()
             : describeLoss())
-        + describeLoweredQuorum(elected);
+        + describeLoweredQuorum(target, elected)
+        + describeQuorumWithoutLeader(target, elected);
+  }
+
+  /**
+   * Returns a sentence about the write quorum that results if the promotion continues without a
+   * responding leader. Whether it does is only known once that leader has been sealed.
+   */
+  private String describeQuorumWithoutLeader(String target, boolean elected) {
+    String leader = leader();
+    if (!byId.containsKey(leader) || leader.equals(target) || !isQuorumWithoutLeader()) {
+      return "";
+    }
+    return without(Set.of(leader))
+        .loweredQuorum(target, elected)
+        .map(wait -> ". If %s fails to hand over its log, writes %s".formatted(name(leader), wait))
+        .orElse("");
+  }
+
+  private MemberStates without(Set<String> ids) {
+    Map<String, PromotionStepReply> others = new TreeMap<>(byId);
+    others.keySet().removeAll(ids);
+    return new MemberStates(group, others);
   }
 
   /**
@@ -508,20 +558,31 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
    * Returns a sentence to append to a message if the promotion lowers the write quorum, or an empty
    * string if it does not.
    */
-  String describeLoweredQuorum(boolean elected) {
+  String describeLoweredQuorum(String target, boolean elected) {
+    return loweredQuorum(target, elected).map(wait -> ". Writes " + wait).orElse("");
+  }
+
+  private Optional<String> loweredQuorum(String target, boolean elected) {
     ReplicaSet known = latestInSyncSet();
-    Set<String> unresponsive = unresponsive();
-    int remaining = Math.max(1, known.members().size() - unresponsive.size());
-    boolean isLowered = !elected || (!loss().isNone() && known.mode().equals("sync"));
-    int writeQuorum = elected ? known.desiredQuorum() : writeQuorum(known);
-    return isLowered && remaining < writeQuorum && !unresponsive.isEmpty()
-        ? ". Writes will wait for %d member%s instead of %d until %s %s back"
-            .formatted(
-                remaining,
-                remaining == 1 ? "" : "s",
-                writeQuorum,
-                names(unresponsive),
-                unresponsive.size() == 1 ? "is" : "are")
-        : "";
+    String firstPrimary = firstPrimary(target);
+    boolean appointed = !elected || needsTemporaryPrimary(firstPrimary);
+    Set<String> available =
+        appointed
+            ? availableMembers(firstPrimary)
+            : Sets.intersection(known.members(), byId.keySet());
+    Set<String> missing = Sets.difference(known.members(), available);
+    int remaining = Math.max(1, available.size());
+    boolean isLowered = appointed || (!loss().isNone() && known.mode().equals("sync"));
+    int writeQuorum = appointed ? writeQuorum(known) : known.desiredQuorum();
+    return isLowered && remaining < writeQuorum && !missing.isEmpty()
+        ? Optional.of(
+            "will wait for %d member%s instead of %d until %s %s back"
+                .formatted(
+                    remaining,
+                    remaining == 1 ? "" : "s",
+                    writeQuorum,
+                    names(missing),
+                    missing.size() == 1 ? "is" : "are"))
+        : Optional.empty();
   }
 }

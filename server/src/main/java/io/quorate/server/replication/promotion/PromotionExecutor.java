@@ -246,7 +246,7 @@ final class PromotionExecutor {
     lossNote = lossNote.isEmpty() && !loss.isNone() ? before.describeLoss() : lossNote;
     loweredQuorumNote =
         loweredQuorumNote.isEmpty()
-            ? sealed.describeLoweredQuorum(next.isElected())
+            ? sealed.describeLoweredQuorum(target, elected)
             : loweredQuorumNote;
     unsealedTarget = sealed.byId().containsKey(target) ? "" : target;
     unsealedReason =

@@ -184,6 +184,25 @@ final class FakeMembers implements AutoCloseable {
           new Promotion(Promotion.Kind.REPLACE, node, acceptLoss, false, Duration.ofMinutes(1)));
     }
 
+    /** Returns the message of a dry run. */
+    String plan(String node) {
+      return coordinator
+          .promote(new Promotion(Promotion.Kind.REPLACE, node, false, true, Duration.ofMinutes(1)))
+          .getMessage();
+    }
+
+    void setWriteQuorum(int quorum) {
+      replicas =
+          new ReplicaSet(
+              replicas.primary(),
+              replicas.members(),
+              quorum,
+              replicas.mode(),
+              replicas.syncQuorum(),
+              false,
+              replicas.epoch());
+    }
+
     private boolean acceptsWrites() {
       return up && !frozen && !sealed && replicas.primary().equals(address.id());
     }

@@ -420,6 +420,36 @@ class PromotionCoordinatorTest {
   }
 
   @Test
+  void aDryRunReportsTheWriteQuorumWithoutAPrimaryThatFailsToHandOver() {
+    try (var members = new FakeMembers(directory, 2, "semi-sync")) {
+      var n1 = members.get(1);
+      n1.end = new TermIndex(1, 11);
+      n1.applied = new TermIndex(1, 10);
+      String lowered = "will wait for 1 member instead of 2 until n1 is back";
+      assertContains("If n1 fails to hand over its log, writes " + lowered, n1.plan("n2"));
+      assertContains(lowered, n1.promote("n2", false).getMessage());
+    }
+  }
+
+  @Test
+  void aDryRunReportsTheWriteQuorumWithoutAMemberThatNeedsASnapshot() {
+    try (var members = new FakeMembers(directory, 2, "semi-sync")) {
+      var n1 = members.get(1);
+      var n2 = members.get(2);
+      n1.up = false;
+      n2.promote("n2", false);
+      n1.end = new TermIndex(1, 11);
+      n1.up = true;
+      n2.seal();
+      n2.directory.promise(new Ballot(3, "interrupted"));
+      n2.setWriteQuorum(2);
+      String lowered = "Writes will wait for 1 member instead of 2 until n1 is back";
+      assertContains(lowered, n2.plan("n2"));
+      assertContains(lowered, n2.promote("n2", false).getMessage());
+    }
+  }
+
+  @Test
   void rejectsAConcurrentPromotionThroughAnotherNode() {
     try (var members = new FakeMembers(directory, 3, "semi-sync")) {
       var second = new CompletableFuture<PromotionReply>();
