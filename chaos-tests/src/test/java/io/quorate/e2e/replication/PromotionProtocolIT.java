@@ -130,6 +130,31 @@ class PromotionProtocolIT {
   }
 
   @Test
+  void aPrimaryThatReachesNoGrpcPortLeavesThePromotionToAReplica() {
+    start("semi-sync", "n2", "n3");
+    List.of(n2, n3).forEach(replica -> link(n1, replica).block(Connection.PEER));
+    try (var client = QuorateClient.builder().endpoints(n1.address(), n2.address()).build()) {
+      var promotion = client.replication().withTimeout(Cluster.TIMEOUT).promote();
+      assertFalse(promotion.dataLossPossible());
+      var kv = cluster.node(promotion.to()).client().kv();
+      kv.put("after", "1");
+      assertTrue(kv.get("begin").value().isPresent());
+    } finally {
+      cluster.network().heal();
+    }
+  }
+
+  @Test
+  void aPromotionWithoutRunningReplicasFailsWithThePrimarysReason() {
+    start("async", "n2");
+    cluster.stop("n2");
+    try (var client = QuorateClient.builder().endpoints(n1.address(), n2.address()).build()) {
+      var failure = assertThrows(QuorateException.class, () -> client.replication().promote());
+      assertTrue(String.valueOf(failure.getMessage()).contains("no replica"), failure::toString);
+    }
+  }
+
+  @Test
   void aRunningPrimaryKeepsTheAcknowledgedWritesThatReachNoReplica() {
     start("async", "n2");
     link(n1, n2).block(Connection.ENTRIES);

@@ -38,6 +38,7 @@ record PromotionRequestSender(UnaryRpcClient unary, Duration timeout) {
     var deadline = System.nanoTime() + timeout.toNanos();
     var addresses = new ArrayList<>(unary.addresses());
     var known = new HashSet<>(addresses);
+    QuorateException reported = null;
     for (var connectTimeout = INITIAL_CONNECT_TIMEOUT;
         ;
         connectTimeout = connectTimeout.multipliedBy(4)) {
@@ -63,10 +64,15 @@ record PromotionRequestSender(UnaryRpcClient unary, Duration timeout) {
             // may only be slow.
             addresses.remove(address);
           }
-          if (failure.outcome() != Outcome.NOT_APPLIED
-              || addresses.isEmpty()
-              || System.nanoTime() - deadline >= 0) {
+          if (failure.outcome() != Outcome.NOT_APPLIED) {
             throw failure;
+          }
+          // A node's own reason is more useful than a failure to connect to the next one.
+          if (reported == null || reported.node().isEmpty() || failure.node().isPresent()) {
+            reported = failure;
+          }
+          if (addresses.isEmpty() || System.nanoTime() - deadline >= 0) {
+            throw reported;
           }
         }
       }

@@ -73,9 +73,7 @@ record PromotionPlanner(Promotion request, @Nullable ReplicationModeChange modeC
               Comparator.comparing(
                       (PromotionStepReply reply) -> reply.getIneligibleReason().isEmpty())
                   .thenComparing(MemberStates::end))
-          .orElseThrow(() ->
-              RequestException.refused(
-                  "no replica is reachable" + PromotionErrorBuilder.recoveryAdvice(states)))
+          .orElseThrow(() -> unreachable(states, "no replica is reachable"))
           .getNodeId();
     }
     List<GroupSpec.Member> named = findMembers(states, node);
@@ -87,12 +85,23 @@ record PromotionPlanner(Promotion request, @Nullable ReplicationModeChange modeC
     }
     String id = named.getFirst().id();
     if (!states.byId().containsKey(id)) {
-      throw RequestException.refused(
-          node
-              + " is unreachable; start it, or choose another replica"
-              + PromotionErrorBuilder.recoveryAdvice(states));
+      throw unreachable(states, node + " is unreachable; start it, or choose another replica");
     }
     return id;
+  }
+
+  /**
+   * Returns the error for a target that did not respond. A primary that reaches no replica may have
+   * faulty links itself, so it reports itself as unavailable, and the client tries another member.
+   */
+  private static RequestException unreachable(MemberStates states, String message) {
+    boolean alone =
+        states.byId().keySet().equals(Set.of(states.leader())) && states.group().peers().size() > 1;
+    return alone && !states.usesElections() && !states.isAnySealed()
+        ? RequestException.unavailable(
+            "%s. The primary %s reaches no replica's gRPC port; if a replica is running, send the request to it"
+                .formatted(message, states.name(states.leader())))
+        : RequestException.refused(message + PromotionErrorBuilder.recoveryAdvice(states));
   }
 
   /**
