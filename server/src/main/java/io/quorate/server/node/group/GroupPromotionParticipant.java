@@ -28,9 +28,6 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
   /** The reason reported for why a witness cannot become the primary. */
   static final String WITNESS_INELIGIBLE_REASON = "it is a witness and has no data";
 
-  private static final String DRAINED_REASON =
-      "it is drained; choose another node, or run `quorate node undrain` first";
-
   /**
    * Opens and closes this node's Raft group, and routes the requests from the node's network ports
    * to it.

@@ -1,5 +1,6 @@
 package io.quorate.server.replication.promotion;
 
+import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.ClusterCodec;
@@ -21,6 +22,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -71,30 +73,59 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
   }
 
   /**
-   * Returns a copy without the appointed primary's reply if only that primary has its last entries,
-   * and the replicas show that it has acknowledged none of them. An epoch that starts from those
-   * entries would need the primary to replicate them, which it may be unable to do. Ignoring a
-   * reply is as safe as losing it, provided that the remaining members are a quorum.
+   * Returns a copy without the replies of the appointed primary and of faulty replicas that have
+   * entries which no other member has, if the others show that none of these was acknowledged. An
+   * epoch that starts from those entries would need such a member to replicate them, which it may
+   * be unable to do. Ignoring a reply is as safe as losing it, provided that the remaining members
+   * are a quorum.
    *
    * @param target the member to promote, whose reply is always kept
    */
   MemberStates withoutUnreplicatedTail(String target) {
-    PromotionStepReply primary = byId.get(leader());
-    Map<String, PromotionStepReply> others = new TreeMap<>(byId);
-    others.remove(leader());
-    if (primary == null || !others.containsKey(target) || latestInSyncSet().elected()) {
+    String leader = leader();
+    if (!byId.containsKey(target) || target.equals(leader) || latestInSyncSet().elected()) {
       return this;
     }
-    MemberStates replicas = new MemberStates(group, others);
-    PromotionStepReply best = replicas.best();
-    // The primary may know of an epoch or a write quorum that the replicas do not, so the
+    Predicate<String> isPrimary = leader::equals;
+    return withoutTailOf(isPrimary.or(id -> isFaulty(id) && !isFaulty(target)))
+        .or(() -> withoutTailOf(isPrimary))
+        .orElse(this);
+  }
+
+  /** Omits the suspects that are ahead of all other members. Empty if that could lose a write. */
+  private Optional<MemberStates> withoutTailOf(Predicate<String> suspect) {
+    PromotionStepReply best = without(Sets.filter(byId.keySet(), suspect::test)).best();
+    Map<String, PromotionStepReply> ahead =
+        Maps.filterValues(byId, reply -> end(reply).compareTo(end(best)) > 0);
+    MemberStates rest = without(ahead.keySet());
+    String epochId = GroupSpec.of(best.getGroup()).epochId();
+    // An omitted member may know of an epoch or a write quorum that the others do not, so the
     // promotion must be lossless in both views.
     boolean lossless =
-        GroupSpec.of(best.getGroup()).epochId().equals(GroupSpec.of(primary.getGroup()).epochId())
-            && highWatermark(primary).compareTo(end(best)) <= 0
-            && isQuorumWithoutLeader()
-            && replicas.loss().isNone();
-    return lossless && end(primary).compareTo(end(best)) > 0 ? replicas : this;
+        ahead.values().stream()
+                .allMatch(reply ->
+                    GroupSpec.of(reply.getGroup()).epochId().equals(epochId)
+                        && highWatermark(reply).compareTo(end(best)) <= 0)
+            && QuorumCalculator.canStartEpoch(inDoubt(), rest.byId.keySet())
+            && rest.loss().isNone();
+    return lossless ? Optional.of(rest) : Optional.empty();
+  }
+
+  private boolean isFaulty(String id) {
+    String reason = Objects.requireNonNull(byId.get(id)).getIneligibleReason();
+    return !reason.isEmpty() && !reason.equals(PromotionParticipant.DRAINED_REASON);
+  }
+
+  /**
+   * Returns sentences to append to a message if a faulty member other than the target must start
+   * the new epoch, or an empty string otherwise.
+   */
+  String describeFaultyFirstPrimary(String target) {
+    String first = firstPrimary(target);
+    return first.equals(target) || !isFaulty(first) || acceptsWrites(first) || usesElections()
+        ? ""
+        : ". %1$s has the newest log and must start the new epoch, but is faulty (%2$s). If the promotion does not complete, repair or restart %1$s, or stop it and run `quorate failover --dry-run` to see what would be lost"
+            .formatted(name(first), Objects.requireNonNull(byId.get(first)).getIneligibleReason());
   }
 
   /**
@@ -426,12 +457,15 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
    * @param elected whether the members would elect their leader instead
    */
   String describePlan(String target, boolean elected) {
+    // The last entries of a responding primary usually reach the target before it is sealed.
+    MemberStates counted = byId.containsKey(leader()) ? this : withoutUnreplicatedTail(target);
     return describeAction(target, elected, names(unresponsive()))
         + (loss().isNone()
             ? ". No acknowledged writes will be lost" + tentativePutCaveat()
             : describeLoss())
-        + describeLoweredQuorum(target, elected)
-        + describeQuorumWithoutLeader(target, elected);
+        + counted.describeLoweredQuorum(target, elected)
+        + describeQuorumWithoutLeader(target, elected)
+        + withoutUnreplicatedTail(target).describeFaultyFirstPrimary(target);
   }
 
   /**
@@ -444,6 +478,7 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
       return "";
     }
     return without(Set.of(leader))
+        .withoutUnreplicatedTail(target)
         .loweredQuorum(target, elected)
         .map(wait -> ". If %s fails to hand over its log, writes %s".formatted(name(leader), wait))
         .orElse("");

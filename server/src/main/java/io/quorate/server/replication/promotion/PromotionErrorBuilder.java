@@ -39,6 +39,7 @@ final class PromotionErrorBuilder {
       return unknown(
           "the promotion did not complete, and no reachable member is accepting writes: "
               + reason
+              + states.describeFaultyFirstPrimary("")
               + recoveryAdvice(states));
     }
     String leader = states.name(states.leader());

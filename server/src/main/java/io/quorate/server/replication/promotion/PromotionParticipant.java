@@ -16,6 +16,9 @@ import java.util.function.Consumer;
  * method says otherwise.
  */
 public interface PromotionParticipant {
+  /** The only reason for being unfit that does not keep a node from serving as the primary. */
+  String DRAINED_REASON = "it is drained; choose another node, or run `quorate node undrain` first";
+
   /**
    * The replication state of a node, as reported to the promotion coordinator.
    *

@@ -552,6 +552,35 @@ class PromotionCoordinatorTest {
     }
   }
 
+  /** Any two of the three replicas have every acknowledged write. */
+  @ParameterizedTest
+  @CsvSource({"10, false, false", "11, false, true", "10, true, true"})
+  void aFaultyReplicaStartsTheEpochOnlyIfItsEntriesAreNeeded(
+      long applied, boolean anotherIsDown, boolean kept) {
+    try (var members = new FakeMembers(directory, 4, "sync")) {
+      List.of(1, 2, 3, 4).forEach(number -> members.get(number).setWriteQuorum(3));
+      members.get(1).up = false;
+      members.get(4).up = !anotherIsDown;
+      var n2 = members.get(2);
+      n2.unfitReason = "its disk is stalled";
+      n2.end = new TermIndex(1, 11);
+      n2.applied = new TermIndex(1, applied);
+      var n3 = members.get(3);
+
+      String plan = n3.plan("n3");
+      assertEquals(kept, plan.contains("n2 has the newest log and must start the new epoch"), plan);
+      assertEquals(!kept || anotherIsDown, plan.contains("2 members instead of 3"), plan);
+      if (anotherIsDown) {
+        // With the lowered write quorum, two members are too few for the switchover to n3.
+        assertFails(ErrorCode.ABANDONED, "n2 is now the primary", () -> n3.promote("n3", false));
+      } else {
+        assertEquals("n3", n3.promote("n3", false).getTo());
+      }
+      var history = Objects.requireNonNull(n3.group.history());
+      assertEquals(kept, history.containsEntry(new TermIndex(1, 11)));
+    }
+  }
+
   @Test
   void plansAndResultsSayWhetherDataMayBeLost() {
     try (var members = new FakeMembers(directory, 3, "async")) {
