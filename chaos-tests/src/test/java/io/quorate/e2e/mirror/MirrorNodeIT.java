@@ -321,6 +321,20 @@ class MirrorNodeIT {
   }
 
   @Test
+  void aMirrorLeavesAnUpstreamWhoseBacklogNeverEnds() throws Exception {
+    startRoot();
+    ClusterNode mirror = mirror("mirror", root, "replication.max_lag=1s");
+    var slow =
+        scripted(position ->
+            List.of(TailResponse.newBuilder().setBatch(ScriptedUpstream.batchAfter(position))));
+    slow.repeats = true;
+    mirror.terminate();
+    start(mirror, upstreams(slow.address(), root.address()));
+    awaitUpstream(mirror, "fake");
+    awaitUpstream(mirror, "n1");
+  }
+
+  @Test
   void aCrashedMirrorReplaysItsLogWithoutAnUpstream() throws Exception {
     startRoot();
     cluster.checkSafetyOnly();

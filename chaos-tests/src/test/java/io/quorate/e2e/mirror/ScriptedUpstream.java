@@ -29,6 +29,9 @@ final class ScriptedUpstream extends LogShippingGrpc.LogShippingImplBase impleme
   final AtomicInteger streams = new AtomicInteger();
   volatile ClusterStatus status = ClusterStatus.getDefaultInstance();
 
+  /** Whether the script also runs for each progress report. */
+  volatile boolean repeats;
+
   private final Server server;
   private final Function<MirrorStatus, List<TailResponse.Builder>> script;
 
@@ -74,8 +77,14 @@ final class ScriptedUpstream extends LogShippingGrpc.LogShippingImplBase impleme
                   .setGroupId(request.getStart().getGroupId())
                   .addPath(UpstreamNode.newBuilder().setName("fake"));
           responses.onNext(TailResponse.newBuilder().setUpstream(info).build());
-          script.apply(request.getStart().getMirror()).forEach(it -> responses.onNext(it.build()));
+          respond(request.getStart().getMirror());
+        } else if (request.hasProgress() && repeats) {
+          respond(request.getProgress().getMirror());
         }
+      }
+
+      private void respond(MirrorStatus mirror) {
+        script.apply(mirror).forEach(it -> responses.onNext(it.build()));
       }
 
       @Override

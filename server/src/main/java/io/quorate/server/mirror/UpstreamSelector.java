@@ -113,12 +113,18 @@ final class UpstreamSelector {
     backoffs.remove(address);
   }
 
+  /** Avoids an upstream on which the mirror fell behind, because the probes cannot detect that. */
+  void onTooSlow(String address) {
+    backoffs.put(address, backoff(MAX_BACKOFF));
+    returnBackoffs.put(address, backoff(MAX_BACKOFF));
+  }
+
   /**
    * Returns an upstream to switch to, if the probes have found one. Starts new probes when they are
    * due, and never blocks.
    *
-   * @param stale whether the current upstream has lost contact with the leader, in which case any
-   *     other is better; otherwise only one that is configured earlier
+   * @param stale whether the current upstream has lost contact with the leader or is too slow, in
+   *     which case any other is better; otherwise only one that is configured earlier
    */
   Optional<String> betterThan(String current, boolean stale) {
     if (probes.isEmpty()) {
@@ -191,7 +197,10 @@ final class UpstreamSelector {
     Duration doubled =
         (previous == null || previous.expiry().isPast() ? PROBE_INTERVAL : previous.delay())
             .multipliedBy(2);
-    Duration delay = Collections.min(List.of(doubled, MAX_BACKOFF));
+    return backoff(Collections.min(List.of(doubled, MAX_BACKOFF)));
+  }
+
+  private static Backoff backoff(Duration delay) {
     return new Backoff(delay, Deadline.after(delay), Deadline.after(delay.plus(MAX_BACKOFF)));
   }
 }

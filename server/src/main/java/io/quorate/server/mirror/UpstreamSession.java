@@ -1,6 +1,8 @@
 package io.quorate.server.mirror;
 
+import com.google.common.collect.Comparators;
 import io.quorate.command.UnknownEntryVersionException;
+import io.quorate.engine.Engine;
 import io.quorate.proto.internal.v1.LogBatch;
 import io.quorate.proto.internal.v1.TailEnd;
 import io.quorate.proto.internal.v1.TailProgress;
@@ -14,6 +16,7 @@ import io.quorate.proto.internal.v1.UpstreamNode;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.config.ReplicationSettings;
 import io.quorate.server.peer.LogShippingClient;
 import io.quorate.server.request.read.ConfirmedReadIndex;
 import io.quorate.server.shipping.LogReplayer;
@@ -81,6 +84,15 @@ final class UpstreamSession {
 
   /** Whether the state has matched a digest of this upstream. */
   private boolean verified;
+
+  /** The end of the period in which the data must become current, or at least catch up. */
+  private Deadline lagPeriodEnd = Deadline.after(Duration.ZERO);
+
+  /** The cluster time of the last applied entry at the start of that period. */
+  private long lagPeriodStartMs;
+
+  /** Whether the mirror has fallen further behind in the last period. */
+  private boolean fallingBehind;
 
   private CompletableFuture<?> poll = CompletableFuture.completedFuture(null);
   private Deadline nextPoll = Deadline.after(Duration.ZERO);
@@ -193,6 +205,7 @@ final class UpstreamSession {
               .map(UpstreamNode::getName)
               .collect(Collectors.joining(" -> ")));
       freshUntil = Deadline.after(STALE_AFTER);
+      startLagPeriod();
       followed = true;
       onAccepted.accept(info);
     }
@@ -207,7 +220,7 @@ final class UpstreamSession {
           "the entry after %s cannot be applied: %s".formatted(state.applied(), e));
     }
     if (batch.getDigest().isEmpty()) {
-      // Read indexes wait behind a backlog, which is no reason to leave the upstream.
+      // Read indexes wait behind a backlog, which is no reason to leave while it shrinks.
       freshUntil = Deadline.after(STALE_AFTER);
     } else {
       verified = true;
@@ -232,6 +245,10 @@ final class UpstreamSession {
         new ConfirmedReadIndex(
             reply.getTerm(), reply.getIndex(), request.sentNanos() - age.toNanos(), false);
     state.confirm(point);
+    if (point.ageMs(System.nanoTime()) < lagPeriod().toMillis()) {
+      fallingBehind = false;
+      startLagPeriod();
+    }
     if (age.compareTo(STALE_AFTER) < 0) {
       freshUntil = freshUntil.orLater(Deadline.after(STALE_AFTER.minus(age)));
       selector.onHealthy(address);
@@ -271,14 +288,36 @@ final class UpstreamSession {
               .addAllDescendants(context.descendants().mirrors());
       tail.send(TailRequest.newBuilder().setProgress(progress).build());
     }
-    boolean stale = freshUntil.isPast();
-    switchTarget = selector.betterThan(address, stale).orElse(null);
-    if (switchTarget != null) {
-      throw unavailable(
-          stale
-              ? "no leader confirms the data of the current upstream: " + lastError
-              : "a preferred upstream is available again");
+    if (lagPeriodEnd.isPast()) {
+      fallingBehind = appliedTimeMs() - lagPeriodStartMs < lagPeriod().toMillis();
+      startLagPeriod();
     }
+    boolean stale = freshUntil.isPast();
+    switchTarget = selector.betterThan(address, stale || fallingBehind).orElse(null);
+    if (switchTarget == null) {
+      return;
+    }
+    if (stale) {
+      throw unavailable("no leader confirms the data of the current upstream: " + lastError);
+    }
+    if (fallingBehind) {
+      selector.onTooSlow(address);
+      throw unavailable("this mirror exceeds replication.max_lag, and is not catching up");
+    }
+    throw unavailable("a preferred upstream is available again");
+  }
+
+  private void startLagPeriod() {
+    lagPeriodEnd = Deadline.after(lagPeriod());
+    lagPeriodStartMs = appliedTimeMs();
+  }
+
+  private Duration lagPeriod() {
+    return Comparators.max(context.config().get(ReplicationSettings.MAX_LAG), STALE_AFTER);
+  }
+
+  private long appliedTimeMs() {
+    return state.local().query(Engine::timeMs).orElse(0L);
   }
 
   /**
