@@ -377,6 +377,26 @@ class MirrorNodeIT {
   }
 
   @Test
+  void aMirrorThatContinuesFromTheLogDeletesItsPartialDownload() throws Exception {
+    startRoot();
+    ClusterNode leaf = mirror("leaf", root);
+    leaf.terminate();
+    put(root, "last");
+    // The log of this mirror starts after the leaf's position.
+    ClusterNode middle = mirror("middle", root, "snapshot.rate_bytes_per_second=1KiB");
+    start(leaf, upstreams(middle.address()), NO_FALLBACK);
+    Path transfer = leaf.data().resolve("mirror").resolve("transfer");
+    await().until(() -> transfer.toFile().list().length > 0);
+    leaf.terminate();
+    assertEquals(1, transfer.toFile().list().length);
+
+    start(leaf, upstreams(root.address()));
+    awaitUpstream(leaf, "n1");
+    await().until(() -> transfer.toFile().list().length == 0);
+    assertEquals(0, status(leaf).getFullSyncs());
+  }
+
+  @Test
   void mirrorsThatNameEachOtherReportTheLoop() throws Exception {
     startRoot();
     ClusterNode a = mirror("a", root);

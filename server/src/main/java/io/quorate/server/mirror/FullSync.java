@@ -174,6 +174,15 @@ final class FullSync implements AutoCloseable {
     }
   }
 
+  /** Deletes the files of a failed or interrupted download, which can then not be resumed. */
+  void discardPartial() {
+    try {
+      fetcher.discardPartial();
+    } catch (IOException e) {
+      LOG.warn("cannot delete the incomplete snapshot: {}", e.toString());
+    }
+  }
+
   /** Returns the number of full syncs since the mirror started. */
   long completed() {
     return completed.get();

@@ -241,6 +241,7 @@ final class UpstreamSource implements MirrorSource {
     activity = new Activity(MirrorReports.FOLLOWING, "");
     logged.clear();
     selector.remember(info);
+    fullSync.discardPartial();
   }
 
   private List<String> onDisconnected(UpstreamSession ended, TailEnd end) {
@@ -292,6 +293,7 @@ final class UpstreamSource implements MirrorSource {
       disk.release();
     }
     if (disk.space() == DiskSpace.FULL) {
+      fullSync.discardPartial();
       log.purge(0, state.local().durable().index());
       String reason =
           "the disk is full, so this mirror applies no entries; add space to node.data_dir";
