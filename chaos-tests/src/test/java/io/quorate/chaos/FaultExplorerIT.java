@@ -30,6 +30,7 @@ class FaultExplorerIT {
         "semi-sync wipe:follower restart hold:leader promote repair",
         "consensus halt:follower add isolate:leader repair",
         "consensus fail-writes:follower promote",
+        "semi-sync promote kill:leader promote",
         "sync hold-sent:leader check-late",
         "semi-sync block-peer-from:leader check",
       })

@@ -14,10 +14,12 @@ import io.quorate.chaos.network.NameServer;
 import io.quorate.chaos.scenario.ScenarioLog;
 import io.quorate.client.ClusterStatus.WriteQuorum;
 import io.quorate.client.NodeStatus;
+import io.quorate.client.Outcome;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReplicationMode;
 import io.quorate.server.api.Deadline;
+import io.quorate.status.NodeState;
 import io.quorate.store.StateDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -26,6 +28,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +44,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Performs the steps of a plan on a cluster. It skips those after which the cluster could not
- * recover without a loss, and ignores operations that the cluster rejects. Not thread-safe.
+ * recover without a loss, and ignores operations that the cluster rejects, except for a promotion
+ * that nothing prevents. Not thread-safe.
  */
 final class Operator implements AutoCloseable {
   static final String HALT_REASON = "halted by the fault explorer";
@@ -74,6 +78,9 @@ final class Operator implements AutoCloseable {
 
   /** The last member that has lost its data. Another one may do so only once it has recovered. */
   private @Nullable ClusterNode damaged;
+
+  /** Whether an operation has failed in a way that may have left a change half done. */
+  private volatile boolean hasUnknownOutcome;
 
   Operator(Cluster cluster, Topology topology, ScenarioLog journal) {
     this.cluster = cluster;
@@ -132,7 +139,7 @@ final class Operator implements AutoCloseable {
           case INTERRUPT_REMOVAL -> interruptRemoval();
           case PURGE -> purge();
           case TRANSFER -> transfer(node == leader ? resolve(Target.FOLLOWER) : node);
-          case PROMOTE -> operate(() -> client.replication().promote());
+          case PROMOTE -> promote(step);
           case TOGGLE_FAILOVER -> operate(() -> client.replication().setAutoFailover(!isElected()));
           case NEXT_MODE -> operate(() -> client.replication().setMode(nextMode()));
           case REPEAT -> repeat();
@@ -382,6 +389,59 @@ final class Operator implements AutoCloseable {
             : client.replication().promote(node.name()));
   }
 
+  private BooleanSupplier promote(Step step) {
+    if (step.overlaps() || !mustPromote()) return operate(() -> client.replication().promote());
+    journal.line("  must succeed");
+    var replication = client.replication().withTimeout(Cluster.TIMEOUT);
+    var deadline = Deadline.after(AvailabilityCheck.BOUND);
+    while (true) {
+      var isLate = deadline.isPast();
+      try {
+        journal.line("  %s", replication.promote());
+        return () -> true;
+      } catch (QuorateException e) {
+        // A node may still be recovering from an earlier fault, or miss a query on a busy machine.
+        if (isLate) throw new AssertionError("a promotion had to succeed: " + e.getMessage(), e);
+        journal.line("  failed: %s", e.getMessage());
+        Await.pause();
+      }
+    }
+  }
+
+  /**
+   * Returns whether nothing prevents a promotion: no fault or change is in progress, all replicas
+   * follow an appointed primary, and that primary either runs or has every write on a replica.
+   */
+  private boolean mustPromote() {
+    if (!operations.stream().allMatch(CompletableFuture::isDone)
+        || hasUnknownOutcome
+        || damaged != null
+        || !faults.impaired().isEmpty()
+        || cluster.network().names().isSilent()
+        || cluster.nodes().stream()
+            .anyMatch(it -> started.containsKey(it) != members.contains(it))) {
+      return false;
+    }
+    var terms = new HashSet<Long>();
+    for (var node : members) {
+      if (node == leader && !node.isRunning()) continue;
+      try {
+        var status = node.direct().status(STEP_TIMEOUT);
+        var configuration = status.getRaftConfiguration();
+        terms.add(status.getTerm());
+        if (NodeState.of(status) != NodeState.RUNNING
+            || !configuration.getVoterIdsList().equals(leader.id().stream().toList())
+            || configuration.getIndex() > status.getAppliedIndex()
+            || (!leader.isRunning() && status.getReplication().getMembers() < 2)) {
+          return false;
+        }
+      } catch (StatusRuntimeException e) {
+        return false;
+      }
+    }
+    return terms.size() == 1;
+  }
+
   private boolean isElected() {
     return client.admin().status().writeQuorum().map(WriteQuorum::autoFailover).orElse(true);
   }
@@ -403,6 +463,7 @@ final class Operator implements AutoCloseable {
               try {
                 journal.line("  %s", call.get());
               } catch (QuorateException e) {
+                if (e.outcome() != Outcome.NOT_APPLIED) hasUnknownOutcome = true;
                 journal.line("  failed: %s", e.getMessage());
               }
             },
