@@ -34,7 +34,8 @@ public record Entry(
    *
    * <p>Version 3 has the large operations of {@link io.quorate.store.WorkBudget.Limit}, and allows
    * longer keys, longer leases, larger transactions, and colons in user names. It adds aliases,
-   * fences and the revisions of collections, and protects the model of stored vectors.
+   * fences and the revisions of collections, protects the model of stored vectors, and deletes
+   * dropped indexes before it builds others.
    */
   public static final int VERSION = latestVersion();
 

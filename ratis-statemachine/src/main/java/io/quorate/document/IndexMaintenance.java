@@ -40,13 +40,13 @@ public final class IndexMaintenance {
 
   /** Returns whether any index is being built or deleted. */
   public static boolean isPending(StateReader state) {
-    return IndexTask.first(state) != null;
+    return IndexTask.exists(state);
   }
 
   /** Returns whether the next chunk builds an index, and therefore needs disk space. */
-  public static boolean isBuildNext(StateReader state) {
-    IndexTask task = IndexTask.first(state);
-    return task != null && Keyspace.isDocument(task.next());
+  public static boolean isBuildNext(StateReader state, int entryVersion) {
+    IndexTask task = IndexTask.due(state, entryVersion);
+    return task != null && task.isBuild();
   }
 
   /**
@@ -117,9 +117,9 @@ public final class IndexMaintenance {
     return options.clearBuildingIndexes().addAllBuildingIndexes(others);
   }
 
-  /** Processes the next chunk of the first task. */
+  /** Processes the next chunk of the task that is due. */
   public OperationResult advance(Command.MaintainIndexes command) {
-    IndexTask task = IndexTask.first(batch);
+    IndexTask task = IndexTask.due(batch, batch.version());
     if (task == null) {
       return Results.DONE;
     }

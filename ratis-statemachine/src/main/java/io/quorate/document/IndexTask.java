@@ -19,17 +19,36 @@ import org.jspecify.annotations.Nullable;
  * @param next the key at which the task continues
  */
 record IndexTask(long collection, int position, String name, Bytes next) {
-  /** Returns the task with the lowest key, or null if there is none. */
-  static @Nullable IndexTask first(StateReader state) {
+  /** The most tasks that {@link #due} reads. Part of the entry version. */
+  private static final int MAX_SCANNED = 1024;
+
+  /** Returns whether there is any task. */
+  static boolean exists(StateReader state) {
+    return select(state, 1) != null;
+  }
+
+  /**
+   * Returns the task that an entry of the given version processes, or null if there is none. From
+   * version 3 on, deletions precede builds, which are paused while the disks are full.
+   */
+  static @Nullable IndexTask due(StateReader state, int entryVersion) {
+    return select(state, entryVersion >= 3 ? MAX_SCANNED : 1);
+  }
+
+  /** Returns the first deletion among the first {@code limit} tasks, or else the first task. */
+  private static @Nullable IndexTask select(StateReader state, int limit) {
     var found = new ArrayList<IndexTask>();
     state.scanPrefix(
         ColumnFamily.DOCUMENT,
         Keyspace.INDEX_TASKS,
         (key, value) -> {
           found.add(decode(key, value.bytes()));
-          return false;
+          return found.getLast().isBuild() && found.size() < limit;
         });
-    return found.isEmpty() ? null : found.getFirst();
+    if (found.isEmpty()) {
+      return null;
+    }
+    return found.getLast().isBuild() ? found.getFirst() : found.getLast();
   }
 
   private static IndexTask decode(Bytes key, Bytes stored) {
@@ -39,6 +58,10 @@ record IndexTask(long collection, int position, String name, Bytes next) {
         key.array()[key.size() - 1],
         Bytes.wrap(Arrays.copyOfRange(stored.array(), 1, nameEnd)).utf8(),
         stored.from(nameEnd));
+  }
+
+  boolean isBuild() {
+    return Keyspace.isDocument(next);
   }
 
   IndexTask continuingAt(Bytes key) {

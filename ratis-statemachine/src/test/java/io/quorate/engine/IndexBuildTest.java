@@ -9,8 +9,10 @@ import io.quorate.Seeds;
 import io.quorate.TestOperations;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
+import io.quorate.command.Entry;
 import io.quorate.command.Limits;
 import io.quorate.command.ProposedCommand;
+import io.quorate.document.IndexMaintenance;
 import io.quorate.document.SearchIndex;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.CountDocuments;
@@ -30,6 +32,8 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests adding and dropping indexes on collections that have documents. */
 class IndexBuildTest extends EngineFixture {
@@ -187,6 +191,57 @@ class IndexBuildTest extends EngineFixture {
     driver.run(new Command.DeleteDropped(100));
     assertEquals(0, indexRecords());
     assertEquals(List.of(), describe().getIndexesList());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"same collection", "other collection", "dropped collection"})
+  void aDroppedIndexIsDeletedWhileBuildsArePaused(String builtIn) {
+    String building = builtIn.equals("same collection") ? "c" : "earlier";
+    dropAnIndexBehindABuild(building);
+    if (builtIn.equals("dropped collection")) {
+      driver.run(TestOperations.dropCollection(building));
+    }
+
+    while (driver.engine.hasIndexTasks() && !isBuildNext(Entry.VERSION)) {
+      driver.run(new Command.MaintainIndexes(1));
+    }
+
+    assertEquals(0, indexRecords());
+    finishTasks();
+    assertEquals(builtIn.equals("dropped collection") ? 0 : 2, indexRecords());
+  }
+
+  @Test
+  void entriesBeforeVersion3ProcessTasksInKeyOrder() {
+    dropAnIndexBehindABuild("c");
+    assertTrue(isBuildNext(2));
+
+    var chunk = List.of(ProposedCommand.of(new Command.MaintainIndexes(1000)));
+    driver.engine.apply(1, ++driver.index, new Entry(2, driver.timeMs, 0, chunk, false, 0));
+
+    assertEquals(4, indexRecords());
+    assertFalse(isBuildNext(2));
+  }
+
+  /** Leaves a build, and a deletion of two records whose task has a higher key. */
+  private void dropAnIndexBehindABuild(String building) {
+    for (String name : List.of("earlier", "c")) {
+      create(name);
+      driver.run(put(name, "a", Map.of("m", 1, "n", 1)));
+      driver.run(put(name, "b", Map.of("m", 1, "n", 1)));
+    }
+    driver.run(alter(List.of("unused", "n"), List.of()));
+    driver.run(alter(List.of(), List.of("unused")));
+    finishTasks();
+    driver.run(TestOperations.alterCollection(building, List.of("m"), List.of(), null));
+    driver.run(alter(List.of(), List.of("n")));
+    assertEquals(2, indexRecords());
+  }
+
+  private boolean isBuildNext(int entryVersion) {
+    try (StateView view = driver.engine.view()) {
+      return view.read(state -> IndexMaintenance.isBuildNext(state, entryVersion));
+    }
   }
 
   @Test

@@ -112,7 +112,7 @@ public final class ExpiryProposer implements AutoCloseable {
       return engine.hasIndexTasks();
     }
     try (StateView view = engine.view()) {
-      return !view.read(IndexMaintenance::isBuildNext);
+      return !view.read(reader -> IndexMaintenance.isBuildNext(reader, proposer.entryVersion()));
     }
   }
 
