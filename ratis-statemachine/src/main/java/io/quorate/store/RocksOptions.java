@@ -76,6 +76,9 @@ final class RocksOptions implements AutoCloseable {
                 // for a single file.
                 .setMaxFileOpeningThreads(FILE_OPENING_THREADS)
                 .setMaxBackgroundJobs(options.backgroundJobs())
+                // Twice the default, because RocksStore tries a delayed write twice, and RocksDB
+                // counts both attempts.
+                .setDelayedWriteRate(32 << 20)
                 // Sync files incrementally, so that the next fsync of the Raft log does not
                 // have to wait for an entire file.
                 .setBytesPerSync(1 << 20)

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ByteBufferGetStatus;
@@ -68,6 +69,8 @@ public final class RocksStore implements StateReader, AutoCloseable {
 
   private static final int TOMBSTONES_PER_RECORD = 10;
 
+  private static final long WRITE_STOP_POLL_NANOS = 1_000_000;
+
   /** The format of an empty state in every release. Only applying a log entry raises it. */
   private static final int INITIAL_FORMAT = 1;
 
@@ -103,6 +106,8 @@ public final class RocksStore implements StateReader, AutoCloseable {
   private final ReadOptions readLatest = new ReadOptions();
   private final ReadOptions readFlushed = new ReadOptions().setReadTier(ReadTier.PERSISTED_TIER);
   private final WriteOptions withoutWal = new WriteOptions().setDisableWAL(true);
+  private final WriteOptions withoutStall =
+      new WriteOptions().setDisableWAL(true).setNoSlowdown(true);
   private final FlushOptions blockingFlush =
       new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true);
 
@@ -617,7 +622,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
               drainWriteBuffer(database);
               try (var writes = new WriteBatch()) {
                 long bytes = batch.moveTo(writes);
-                database.write(withoutWal, writes);
+                write(database, writes);
                 return bytes;
               }
             }
@@ -647,10 +652,13 @@ public final class RocksStore implements StateReader, AutoCloseable {
     use(
         "writing a record",
         database -> {
-          if (value == null) {
-            database.delete(family(columnFamily), withoutWal, key.array());
-          } else {
-            database.put(family(columnFamily), withoutWal, key.array(), value.array());
+          try (var writes = new WriteBatch()) {
+            if (value == null) {
+              writes.delete(family(columnFamily), key.array());
+            } else {
+              writes.put(family(columnFamily), key.array(), value.array());
+            }
+            write(database, writes);
           }
           return null;
         });
@@ -706,8 +714,41 @@ public final class RocksStore implements StateReader, AutoCloseable {
 
   private void write(RocksDB database) throws RocksDBException {
     try (var writes = new WriteBatch(writeBuffer.toWriteBatch())) {
-      database.write(withoutWal, writes);
+      write(database, writes);
     }
+  }
+
+  /**
+   * Writes a batch, and waits for the end of a write stop outside RocksDB. If the flush that a
+   * write waits for runs out of space, RocksDB would block that write until space is freed, and the
+   * node could neither release its ballast nor shut down. A new attempt reports the error instead.
+   */
+  private void write(RocksDB database, WriteBatch writes) throws RocksDBException {
+    while (!tryWrite(database, writes)) {
+      if (database.getLongProperty("rocksdb.is-write-stopped") == 0) {
+        // Writes are only being slowed down.
+        database.write(withoutWal, writes);
+        return;
+      }
+      LockSupport.parkNanos(WRITE_STOP_POLL_NANOS);
+    }
+  }
+
+  /** Writes a batch, or returns false if RocksDB would have to delay it. */
+  private boolean tryWrite(RocksDB database, WriteBatch writes) throws RocksDBException {
+    try {
+      database.write(withoutStall, writes);
+      return true;
+    } catch (RocksDBException e) {
+      if (isIncomplete(e)) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  private static boolean isIncomplete(RocksDBException e) {
+    return e.getStatus() != null && e.getStatus().getCode() == Status.Code.Incomplete;
   }
 
   /**
@@ -877,7 +918,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
       if (closing) {
         throw closedException();
       }
-      if (e.getStatus() != null && e.getStatus().getCode() == Status.Code.Incomplete) {
+      if (isIncomplete(e)) {
         return false;
       }
       throw e;
@@ -1078,6 +1119,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
       readLatest.close();
       readFlushed.close();
       withoutWal.close();
+      withoutStall.close();
       blockingFlush.close();
       options.close();
     } finally {

@@ -6,18 +6,25 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.quorate.chaos.InProcessCli;
 import io.quorate.chaos.Privileged;
 import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterBuilder;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.fault.FaultInjectionPrivileges;
 import io.quorate.chaos.fault.TmpfsDisk;
+import io.quorate.client.NodeStatus;
 import io.quorate.etcd.proto.DeleteRangeRequest;
 import io.quorate.etcd.proto.KVGrpc;
 import io.quorate.etcd.proto.LeaseGrantRequest;
 import io.quorate.etcd.proto.LeaseGrpc;
 import io.quorate.etcd.proto.LeaseRevokeRequest;
 import io.quorate.etcd.proto.PutRequest;
+import io.quorate.etcd.proto.RangeRequest;
 import io.quorate.store.RocksLibrary;
-import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -27,28 +34,13 @@ class EtcdDiskReserveIT {
   private static final int PREFIXES = 8;
   private static final int KEYS = 20;
 
+  private final Map<ClusterNode, TmpfsDisk> disks = new HashMap<>();
+
   /** The previous values of each delete fit in the reserve, but not those of all deletes. */
   @Test
   void concurrentRangeDeletesDoNotExhaustTheDisk() throws Exception {
-    Privileged.require("a full disk", FaultInjectionPrivileges.missingForMounts());
-    var disks = new ArrayList<TmpfsDisk>();
-    Cluster.named("etcd-disk-reserve")
-        .inProcess()
+    cluster("etcd-disk-reserve")
         .nodes(1)
-        .set("etcd.enabled", "true")
-        .set("disk.min_free_bytes", "64MiB")
-        .set("raft.log_retention_bytes", "8MiB")
-        .set("raft.log_segment_size", "4MiB")
-        .set("state.memtable", "8MiB")
-        .set("state.flush_interval", "1s")
-        .beforeStart(cluster -> {
-          // The node would load the library from its disk, which could then not be unmounted.
-          var _ = RocksLibrary.loadFrom(cluster.directory().resolve("native"));
-          for (var node : cluster.nodes()) {
-            disks.add(TmpfsDisk.mount(node.data(), 768));
-            cluster.onClose(disks.getLast()::close);
-          }
-        })
         .run(cluster -> {
           var leader = cluster.leader();
           var etcd = EtcdStubs.connect(cluster, leader);
@@ -61,9 +53,7 @@ class EtcdDiskReserveIT {
                   .put(
                       PutRequest.newBuilder().setKey(copyFromUtf8("lock")).setLease(lease).build());
           await().until(() -> leader.server().status().getLogBytes() < 24 << 20);
-          for (var disk : disks) {
-            disk.fillLeaving(72 << 20);
-          }
+          disk(leader).fillLeaving(72 << 20);
 
           var kv = KVGrpc.newFutureStub(etcd.channel());
           var deletes =
@@ -77,11 +67,83 @@ class EtcdDiskReserveIT {
                 "the revocation overtook a delete");
           }
           assertEquals(0, leader.log().count("space left"));
-          for (var disk : disks) {
-            disk.free();
-          }
+          disk(leader).free();
           cluster.awaitAllServing();
         });
+  }
+
+  /** The reserve is too small for the previous values, so both followers fail during the delete. */
+  @Test
+  void aRangeDeleteThatRunsOutOfSpaceIsAppliedOnceSpaceIsFreed() throws Exception {
+    int keys = 30_000;
+    cluster("etcd-interrupted-delete")
+        .set("disk.min_free_bytes", "4MiB")
+        .set("state.memtable", "2MiB")
+        .allowErrors("space left", "could not be applied", "StateMachineUpdater", "RaftLog")
+        .run(cluster -> {
+          var etcd = EtcdStubs.connect(cluster, cluster.leader());
+          etcd.fill("0/", keys, 1000);
+          var followers = cluster.followers();
+          cluster.awaitEqualDigests();
+          for (var follower : followers) {
+            compact(follower);
+            disk(follower).fillLeaving(8 << 20);
+          }
+          long revision = etcd.put("mark", 0).get().getHeader().getRevision();
+
+          var _ = KVGrpc.newFutureStub(etcd.channel()).deleteRange(range(0));
+
+          for (var follower : followers) {
+            follower.awaitLogged("stopping the local Raft member until space", Cluster.TIMEOUT);
+            follower.awaitState(NodeStatus.State.DISK_FULL);
+          }
+          var restarted = followers.getFirst();
+          restarted.terminate();
+          for (var follower : followers) {
+            disk(follower).free();
+          }
+          restarted.start();
+          cluster.awaitAllServing();
+          cluster.awaitEqualDigests();
+          for (var follower : followers) {
+            await().until(() -> EtcdCluster.isOpen(follower));
+            var all = RangeRequest.newBuilder().setKey(range(0).getKey()).setSerializable(true);
+            all.setRangeEnd(range(0).getRangeEnd());
+            var remaining = EtcdStubs.connect(cluster, follower).kv().range(all.build());
+            assertEquals(0, remaining.getCount());
+            assertEquals(revision + 1, remaining.getHeader().getRevision());
+          }
+        });
+  }
+
+  /** Frees the space that would otherwise become available during the test. */
+  private static void compact(ClusterNode node) {
+    InProcessCli.run("node", "compact", node.name(), "--endpoints", node.address()).expect(0);
+    await().until(() -> node.server().status().getLogBytes() < 24 << 20);
+  }
+
+  private ClusterBuilder cluster(String name) {
+    Privileged.require("a full disk", FaultInjectionPrivileges.missingForMounts());
+    return Cluster.named(name)
+        .inProcess()
+        .set("etcd.enabled", "true")
+        .set("disk.min_free_bytes", "64MiB")
+        .set("raft.log_retention_bytes", "8MiB")
+        .set("raft.log_segment_size", "4MiB")
+        .set("state.memtable", "8MiB")
+        .set("state.flush_interval", "1s")
+        .beforeStart(cluster -> {
+          // The node would load the library from its disk, which could then not be unmounted.
+          var _ = RocksLibrary.loadFrom(cluster.directory().resolve("native"));
+          for (var node : cluster.nodes()) {
+            disks.put(node, TmpfsDisk.mount(node.data(), 768));
+            cluster.onClose(disk(node)::close);
+          }
+        });
+  }
+
+  private TmpfsDisk disk(ClusterNode node) {
+    return Objects.requireNonNull(disks.get(node));
   }
 
   private static void fill(EtcdStubs etcd) {
