@@ -72,6 +72,37 @@ class EtcdDiskReserveIT {
         });
   }
 
+  @Test
+  void rangeDeletesDoNotExhaustTheDisksOfTheFollowers() throws Exception {
+    cluster("etcd-follower-reserve")
+        .set("disk.min_free_bytes", "40MiB")
+        .run(cluster -> {
+          var etcd = EtcdStubs.connect(cluster, cluster.leader());
+          // Zeros are compressed, except in the change log, so the deletes free little space.
+          IntStream.range(0, PREFIXES).forEach(i -> etcd.fill(i + "/", KEYS, 1_000_000));
+          var followers = cluster.followers();
+          cluster.awaitEqualDigests();
+          for (var follower : followers) {
+            compact(follower);
+            disk(follower).fillLeaving(48 << 20);
+          }
+
+          var kv = KVGrpc.newFutureStub(etcd.channel());
+          var deletes =
+              IntStream.range(0, PREFIXES).mapToObj(i -> kv.deleteRange(range(i))).toList();
+
+          for (var delete : deletes) {
+            assertEquals(KEYS, delete.get().getDeleted());
+          }
+          cluster.awaitEqualDigests();
+          for (var follower : followers) {
+            assertEquals(0, follower.log().count("space left"));
+            disk(follower).free();
+          }
+          cluster.awaitAllServing();
+        });
+  }
+
   /** The reserve is too small for the previous values, so both followers fail during the delete. */
   @Test
   void aRangeDeleteThatRunsOutOfSpaceIsAppliedOnceSpaceIsFreed() throws Exception {

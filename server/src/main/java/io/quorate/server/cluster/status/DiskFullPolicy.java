@@ -21,8 +21,7 @@ import java.util.function.Supplier;
 public final class DiskFullPolicy {
   /**
    * How many calls to {@link #poll} pass between queries of the other members' disk space, for each
-   * level of local free space. The fuller the local disk, the more often the other members are
-   * checked.
+   * level of free space. The less space is left, the more often the other members are checked.
    */
   private static final Map<DiskSpace, Integer> POLLS_PER_QUERY =
       Map.of(DiskSpace.OK, 25, DiskSpace.LOW, 5, DiskSpace.FULL, 1);
@@ -54,8 +53,8 @@ public final class DiskFullPolicy {
    * Creates the policy that rejects writes when too many voters have full disks. Initially, all
    * writes are allowed.
    *
-   * @param space supplies the free space on the local disk; members store the same data, so low
-   *     space here suggests that other disks may be full
+   * @param space supplies {@code FULL} if the local disk is full, and {@code LOW} if other disks
+   *     are likely to be full soon
    * @param othersHaveSpace whether every other member has recently reported free space
    */
   public DiskFullPolicy(

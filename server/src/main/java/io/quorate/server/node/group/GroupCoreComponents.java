@@ -118,6 +118,7 @@ final class GroupCoreComponents implements Proposer.Source {
 
   private final long discardedRevision;
   private volatile Runnable emptyStateListener = () -> {};
+  private volatile LongSupplier majoritySpace = () -> Long.MAX_VALUE;
 
   GroupCoreComponents(NodeContext node, GroupSpec group, CloseableStack resources)
       throws IOException {
@@ -254,7 +255,7 @@ final class GroupCoreComponents implements Proposer.Source {
                     .orElse(SessionCapacity.NONE)),
         ReplicaPacer.of(replicator),
         new LargeWriteLimiter(
-            node.disk()::usage,
+            () -> Math.min(node.disk().usage().bytesAboveReserve(), majoritySpace.getAsLong()),
             () ->
                 isLeader()
                     && state
@@ -315,6 +316,17 @@ final class GroupCoreComponents implements Proposer.Source {
         .fetchStatus(peer, STATUS_TIMEOUT)
         .thenApply(Optional::of)
         .exceptionally(_ -> Optional.empty());
+  }
+
+  /** Sets the source of the space above the reserve that a majority of the voters has. */
+  void measureMajoritySpaceWith(LongSupplier bytes) {
+    majoritySpace = bytes;
+  }
+
+  /** Returns the state of the local disk, but at best {@code LOW} if a majority lacks space. */
+  DiskSpace clusterSpace() {
+    DiskSpace local = node.disk().space();
+    return local == DiskSpace.OK && majoritySpace.getAsLong() < 0 ? DiskSpace.LOW : local;
   }
 
   boolean isDiskFull() {

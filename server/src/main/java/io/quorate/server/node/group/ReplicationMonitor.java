@@ -18,6 +18,7 @@ import io.quorate.server.replication.monitor.ProgressRequester;
 import io.quorate.server.replication.monitor.ReplicaClassifier;
 import io.quorate.server.replication.monitor.ReplicaLagMonitor;
 import io.quorate.server.replication.monitor.ReplicaStatusPublisher;
+import io.quorate.server.request.write.LargeWriteLimiter;
 import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 
@@ -54,6 +55,9 @@ final class ReplicationMonitor implements ProgressReporter.Source {
                 core.node.ratis()::bytesSent),
             core.memberCache::isWitness,
             System::nanoTime);
+    core.measureMajoritySpaceWith(() ->
+        lagMonitor.majorityBytesAboveReserve(
+            core.state.lastLargeWrite(), LargeWriteLimiter.MAX_COPIED_BYTES));
     this.replicas =
         new ReplicaStatusPublisher(
             core.replicator,
@@ -123,6 +127,7 @@ final class ReplicationMonitor implements ProgressReporter.Source {
     report
         .setOperations(core.operations())
         .setDiskFull(core.isDiskFull())
+        .setBytesAboveReserve(core.node.disk().usage().bytesAboveReserve())
         .setSyncing(core.fetcher.isFetching());
     consistencyChecker.mark().ifPresent(report::setMark);
     configurationChecker.report().ifPresent(report::setConfiguration);

@@ -74,7 +74,7 @@ final class RequestPipeline {
     this.core = core;
     RequestMemoryLimiter memory = core.node.process().requests();
     this.diskFullPolicy =
-        new DiskFullPolicy(core.replicator, core.node.disk()::space, lagMonitor::othersHaveSpace);
+        new DiskFullPolicy(core.replicator, core::clusterSpace, lagMonitor::othersHaveSpace);
     core.resources.add(
         new InSyncSetManager(
             core.replicator, core.proposer, core.state, AsyncCalls.VIRTUAL_THREADS, core.ticker));

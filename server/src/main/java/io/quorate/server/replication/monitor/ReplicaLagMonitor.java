@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongFunction;
@@ -105,6 +106,33 @@ public final class ReplicaLagMonitor {
           Progress report = progress.get(id);
           return report != null && !report.getDiskFull() && replicator.isResponsive(id);
         });
+  }
+
+  /**
+   * Returns the space above the reserve that enough responsive voters have to form a majority with
+   * this node. Returns {@code Long.MAX_VALUE} if that is unknown. Thread-safe.
+   *
+   * @param lastLargeWrite the index of the last entry with a large operation
+   * @param entryBytes the space to subtract for each entry up to that one that a voter has not
+   *     applied, because its report does not reflect them
+   */
+  public long majorityBytesAboveReserve(long lastLargeWrite, long entryBytes) {
+    Set<String> voters = replicator.membership().voters();
+    long[] ascending =
+        voters.stream()
+            .filter(id -> !id.equals(replicator.self()) && replicator.isResponsive(id))
+            .map(id -> progress.getOrDefault(id, Progress.getDefaultInstance()))
+            .mapToLong(report ->
+                report.hasBytesAboveReserve()
+                    ? report.getBytesAboveReserve()
+                        - Math.max(0, lastLargeWrite - report.getAppliedIndex()) * entryBytes
+                    : Long.MAX_VALUE)
+            .sorted()
+            .toArray();
+    int needed = voters.size() / 2;
+    return needed == 0 || needed > ascending.length
+        ? Long.MAX_VALUE
+        : ascending[ascending.length - needed];
   }
 
   /**

@@ -4,22 +4,21 @@ import io.quorate.command.ProposedCommand;
 import io.quorate.proto.OperationInfo;
 import io.quorate.proto.v1.Operation;
 import io.quorate.server.api.Deadline;
-import io.quorate.server.storage.disk.DiskUsage;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when the proposer may take a large write, so that its copies of previous values fit on
- * the leader's disk. The reserve holds the copies of only one, and a delete is never rejected. See
- * "The disk reserve" in docs/development/design/storage.md. Used only by the proposer's thread.
+ * the disks of the leader and of a majority of the voters. The reserve holds the copies of only
+ * one, and a delete is never rejected. See "The disk reserve" in
+ * docs/development/design/storage.md. Used only by the proposer's thread.
  */
 public final class LargeWriteLimiter {
   /** The most previous values that one operation copies to the change log. */
-  private static final long MAX_COPIED_BYTES = 128 << 20;
+  public static final long MAX_COPIED_BYTES = 128 << 20;
 
   /** The number of single keys whose previous values are within the normal work limit. */
   private static final int MAX_SMALL_STEPS = 16;
@@ -27,7 +26,7 @@ public final class LargeWriteLimiter {
   /** How long the cluster gets to stop copying, or to move the leadership, on a full disk. */
   private static final Duration MAX_FULL_DISK_DELAY = Duration.ofSeconds(3);
 
-  private final Supplier<DiskUsage> disk;
+  private final LongSupplier bytesAboveReserve;
   private final BooleanSupplier copiesPrevious;
   private final LongSupplier nanoTime;
 
@@ -37,20 +36,20 @@ public final class LargeWriteLimiter {
   /**
    * Creates a limiter.
    *
+   * @param bytesAboveReserve the space that both the leader and a majority have; may be negative
    * @param copiesPrevious whether this node leads a cluster in which large writes copy previous
    *     values
    */
   public LargeWriteLimiter(
-      Supplier<DiskUsage> disk, BooleanSupplier copiesPrevious, LongSupplier nanoTime) {
-    this.disk = disk;
+      LongSupplier bytesAboveReserve, BooleanSupplier copiesPrevious, LongSupplier nanoTime) {
+    this.bytesAboveReserve = bytesAboveReserve;
     this.copiesPrevious = copiesPrevious;
     this.nanoTime = nanoTime;
   }
 
   /** Returns a limiter that delays no write. */
   public static LargeWriteLimiter none() {
-    return new LargeWriteLimiter(
-        () -> new DiskUsage(0, 0, 0, false), () -> false, System::nanoTime);
+    return new LargeWriteLimiter(() -> 0, () -> false, System::nanoTime);
   }
 
   /** Returns whether a write may copy more previous values than the normal work limit allows. */
@@ -69,8 +68,7 @@ public final class LargeWriteLimiter {
       fullDiskDelay = null;
       return true;
     }
-    DiskUsage usage = disk.get();
-    long spareBytes = usage.availableBytes() - usage.minFreeBytes();
+    long spareBytes = bytesAboveReserve.getAsLong();
     if (spareBytes >= 0 || unapplied > 0) {
       fullDiskDelay = null;
       return spareBytes >= unapplied * MAX_COPIED_BYTES;

@@ -95,6 +95,21 @@ class ReplicaStatusPublisherTest {
   }
 
   @Test
+  void theSpaceOfAMajorityCountsOnlyResponsiveVotersAndIncludesTheirBacklog() {
+    leader.voters("a", "b", "c").caughtUp("b", "c");
+    var report = Progress.newBuilder().setAppliedIndex(100);
+    lagMonitor.onProgress(report.setNodeId("b").setBytesAboveReserve(-5).build());
+    assertEquals(Long.MAX_VALUE, lagMonitor.majorityBytesAboveReserve(0, 10));
+
+    lagMonitor.onProgress(report.setNodeId("c").setBytesAboveReserve(70).build());
+    assertEquals(70, lagMonitor.majorityBytesAboveReserve(100, 10));
+    assertEquals(50, lagMonitor.majorityBytesAboveReserve(102, 10));
+
+    leader.unresponsive("c");
+    assertEquals(-5, lagMonitor.majorityBytesAboveReserve(100, 10));
+  }
+
+  @Test
   void aCaughtUpReplicaIsConnectedOnBothNodes() {
     leader.lastReplyAges.put("b", Duration.ZERO);
     applied(100);

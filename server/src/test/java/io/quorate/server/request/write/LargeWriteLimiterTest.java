@@ -7,7 +7,6 @@ import com.google.protobuf.TextFormat;
 import io.quorate.command.Command;
 import io.quorate.command.ProposedCommand;
 import io.quorate.proto.v1.Operation;
-import io.quorate.server.storage.disk.DiskUsage;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -16,10 +15,7 @@ class LargeWriteLimiterTest {
   private boolean copies = true;
   private long nanos;
   private final LargeWriteLimiter limiter =
-      new LargeWriteLimiter(
-          () -> new DiskUsage(availableMib << 20, 1L << 40, 256 << 20, false),
-          () -> copies,
-          () -> nanos);
+      new LargeWriteLimiter(() -> (availableMib - 256) << 20, () -> copies, () -> nanos);
 
   @Test
   void admitsAWriteIfTheOthersFitAboveTheReserve() {
