@@ -21,6 +21,7 @@ import io.quorate.etcd.proto.LeaseGrpc;
 import io.quorate.etcd.proto.LeaseRevokeRequest;
 import io.quorate.etcd.proto.PutRequest;
 import io.quorate.etcd.proto.RangeRequest;
+import io.quorate.etcd.proto.TxnRequest;
 import io.quorate.store.RocksLibrary;
 import java.util.HashMap;
 import java.util.Map;
@@ -100,6 +101,29 @@ class EtcdDiskReserveIT {
             disk(follower).free();
           }
           cluster.awaitAllServing();
+        });
+  }
+
+  /** The delete waits on the full leader, which then steps down. */
+  @Test
+  void aWaitingRangeDeleteIsAppliedOnceAfterALeaderChange() throws Exception {
+    cluster("etcd-waiting-delete")
+        .run(cluster -> {
+          var leader = cluster.leader();
+          var etcd = EtcdStubs.connect(cluster, leader);
+          etcd.fill("0/", KEYS, 16);
+          var txn = TxnRequest.newBuilder();
+          txn.addSuccessBuilder().setRequestDeleteRange(range(0));
+          txn.addSuccessBuilder().getRequestPutBuilder().setKey(copyFromUtf8("applied"));
+          disk(leader).fillLeaving(56 << 20);
+
+          var reply = etcd.kv().txn(txn.build());
+
+          assertEquals(KEYS, reply.getResponses(0).getResponseDeleteRange().getDeleted());
+          cluster.awaitOtherLeader(leader);
+          disk(leader).free();
+          cluster.awaitAllServing();
+          assertEquals(1, etcd.list("applied").getFirst().getVersion());
         });
   }
 

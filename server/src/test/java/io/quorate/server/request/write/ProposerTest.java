@@ -15,6 +15,7 @@ import io.quorate.command.ReplicaSet;
 import io.quorate.command.Results;
 import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.TestOperations;
 import io.quorate.server.api.Deadline;
@@ -150,6 +151,42 @@ class ProposerTest {
     Awaitility.await().until(() -> seen.size() == 2);
     assertEquals(List.of(1, 3), seen.stream().map(entry -> entry.commands().size()).toList());
     submitted.getLast().complete(committed(3));
+  }
+
+  @Test
+  void aWriteThatWaitsForDiskSpaceIsRejectedOnceWhenTheLeaderChanges() {
+    var attempts = new AtomicInteger();
+    group.proposals =
+        _ -> {
+          attempts.incrementAndGet();
+          return CompletableFuture.failedFuture(
+              RequestException.notLeader("b:1", "not the leader"));
+        };
+    group.becomeLeader(1);
+    var checks = new AtomicInteger();
+    // The limiter's clock is stopped, so only the leader change can end the delay.
+    var limiter =
+        new LargeWriteLimiter(
+            () -> -checks.incrementAndGet(), () -> group.leadership().isLeader(), () -> 0);
+    var delete = Operation.newBuilder();
+    delete.getDeleteRangeBuilder().setStart(Bytes.utf8("a").toByteString()).setComplete(true);
+    delete.getDeleteRangeBuilder().setEnd(Bytes.utf8("b").toByteString());
+    try (var full =
+        TestProposers.start(group, ticker, () -> Entry.VERSION, () -> 0, () -> 1, limiter)) {
+      var write =
+          full.propose(
+              new Command.ClientOperation(delete.build()), Deadline.after(Duration.ofHours(1)));
+      int before = checks.get();
+      Awaitility.await().until(() -> checks.get() > before + 1);
+      assertEquals(0, attempts.get());
+
+      group.becomeFollower("b", 2);
+
+      Awaitility.await().until(write::isDone);
+      assertEquals(Outcome.NOT_APPLIED, rejection(write).error().getOutcome());
+      assertEquals(0, full.queued());
+      assertEquals(1, attempts.get());
+    }
   }
 
   @Test

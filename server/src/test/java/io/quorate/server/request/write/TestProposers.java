@@ -20,6 +20,16 @@ final class TestProposers {
       IntSupplier version,
       LongSupplier nanoTime,
       LongSupplier appliedTimeMs) {
+    return start(group, ticker, version, nanoTime, appliedTimeMs, LargeWriteLimiter.none());
+  }
+
+  static Proposer start(
+      Consensus group,
+      Ticker ticker,
+      IntSupplier version,
+      LongSupplier nanoTime,
+      LongSupplier appliedTimeMs,
+      LargeWriteLimiter largeWrites) {
     return new Proposer(
         group,
         new Proposer.Bounds(100, 1 << 20, 10, 1 << 16, 4),
@@ -29,7 +39,7 @@ final class TestProposers {
         ticker,
         EarlyAckPolicy.none(),
         ReplicaPacer.none(),
-        LargeWriteLimiter.none());
+        largeWrites);
   }
 
   private record EmptyState(IntSupplier version, LongSupplier timeMs) implements Proposer.Source {
