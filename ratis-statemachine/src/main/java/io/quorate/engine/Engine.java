@@ -34,6 +34,7 @@ import io.quorate.store.StorageFullException;
 import io.quorate.store.StoreOptions;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -65,6 +66,8 @@ import org.jspecify.annotations.Nullable;
  * methods are thread-safe.
  */
 public final class Engine implements AutoCloseable {
+  private static final int MAX_LARGE_WRITES = 1024;
+
   private static final KvCache NO_CACHE = new KvCache(0);
 
   private final RocksStore store;
@@ -95,7 +98,9 @@ public final class Engine implements AutoCloseable {
   private final Object commitLock = new Object();
 
   private volatile StateSummary head;
-  private volatile long lastLargeWrite;
+
+  /** The indexes of the latest entries with a large operation, in ascending order. */
+  private volatile long[] largeWrites = {};
 
   /** Whether an entry's results have been reported, although {@link #head} does not include it. */
   private volatile boolean committing;
@@ -339,12 +344,23 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Returns the index of the last entry with an operation that exceeded the normal work limit, or
-   * 0. The entry may still be being applied, which can take seconds. Any thread may call this
-   * method.
+   * Returns the number of entries after an index in which an operation exceeded the normal work
+   * limit, up to 1,024. The last one may still be being applied, which can take seconds. Any thread
+   * may call this method.
    */
-  public long lastLargeWrite() {
-    return lastLargeWrite;
+  public int largeWritesAfter(long index) {
+    long[] indexes = largeWrites;
+    int position = Arrays.binarySearch(indexes, index);
+    return indexes.length - (position >= 0 ? position + 1 : -position - 1);
+  }
+
+  private void recordLargeWrite(long index) {
+    if (largeWritesAfter(index - 1) == 0) {
+      int count = largeWrites.length;
+      long[] next = Arrays.copyOfRange(largeWrites, count == MAX_LARGE_WRITES ? 1 : 0, count + 1);
+      next[next.length - 1] = index;
+      largeWrites = next;
+    }
   }
 
   /**
@@ -407,7 +423,7 @@ public final class Engine implements AutoCloseable {
     CommandApplier loaded = applier;
     long timeMs = Math.max(before.timeMs(), entry.timeMs());
     var batch = new Batch(store, term, index, timeMs, entry.wallMs(), hasher, emptyRanges);
-    batch.budget().onLargeWrite(() -> lastLargeWrite = index);
+    batch.budget().onLargeWrite(() -> recordLargeWrite(index));
     List<AppliedCommand> results = loaded.apply(entry, batch);
     if (entry.version() > entryVersion) {
       batch.put(

@@ -236,6 +236,17 @@ class LargeOperationTest extends EngineFixture {
   }
 
   @Test
+  void onlyLargeEntriesCountAsLargeWrites() {
+    fill();
+    long before = driver.index;
+    driver.run(DELETE_ALL);
+    driver.run(Driver.put("k", 0));
+    assertEquals(1, driver.engine.largeWritesAfter(0));
+    assertEquals(1, driver.engine.largeWritesAfter(before));
+    assertEquals(0, driver.engine.largeWritesAfter(before + 1));
+  }
+
+  @Test
   void expiredKeysAreDeletedFirstAndAreNotCounted() {
     fill(KEYS, 4000, i -> put(i, Bytes.EMPTY, i % 4 == 0 ? 0 : 1000));
     driver.timeMs += 2000;

@@ -323,7 +323,7 @@ final class GroupCoreComponents implements Proposer.Source {
     majoritySpace = bytes;
   }
 
-  /** Returns the state of the local disk, but at best {@code LOW} if a majority lacks space. */
+  /** Returns the local disk's state, with {@code LOW} for {@code OK} if a majority lacks space. */
   DiskSpace clusterSpace() {
     DiskSpace local = node.disk().space();
     return local == DiskSpace.OK && majoritySpace.getAsLong() < 0 ? DiskSpace.LOW : local;

@@ -57,7 +57,7 @@ final class ReplicationMonitor implements ProgressReporter.Source {
             System::nanoTime);
     core.measureMajoritySpaceWith(() ->
         lagMonitor.majorityBytesAboveReserve(
-            core.state.lastLargeWrite(), LargeWriteLimiter.MAX_COPIED_BYTES));
+            applied -> core.state.largeWritesAfter(applied) * LargeWriteLimiter.MAX_COPIED_BYTES));
     this.replicas =
         new ReplicaStatusPublisher(
             core.replicator,

@@ -16,6 +16,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
@@ -109,14 +110,13 @@ public final class ReplicaLagMonitor {
   }
 
   /**
-   * Returns the space above the reserve that enough responsive voters have to form a majority with
-   * this node. Returns {@code Long.MAX_VALUE} if that is unknown. Thread-safe.
+   * Returns the most space above the reserve that is available on a majority of the voters, not
+   * counting this node's disk. Returns {@code Long.MAX_VALUE} if that is unknown. Thread-safe.
    *
-   * @param lastLargeWrite the index of the last entry with a large operation
-   * @param entryBytes the space to subtract for each entry up to that one that a voter has not
-   *     applied, because its report does not reflect them
+   * @param backlogBytes returns the space that a voter with the given applied index still needs,
+   *     which its report does not reflect
    */
-  public long majorityBytesAboveReserve(long lastLargeWrite, long entryBytes) {
+  public long majorityBytesAboveReserve(LongUnaryOperator backlogBytes) {
     Set<String> voters = replicator.membership().voters();
     long[] ascending =
         voters.stream()
@@ -125,7 +125,7 @@ public final class ReplicaLagMonitor {
             .mapToLong(report ->
                 report.hasBytesAboveReserve()
                     ? report.getBytesAboveReserve()
-                        - Math.max(0, lastLargeWrite - report.getAppliedIndex()) * entryBytes
+                        - backlogBytes.applyAsLong(report.getAppliedIndex())
                     : Long.MAX_VALUE)
             .sorted()
             .toArray();

@@ -331,7 +331,7 @@ public final class WatchManager implements WatchApi, AutoCloseable {
         leaderCheck,
         (_, failure) -> {
           // A large write delays every node alike, so the watches would gain nothing by moving.
-          if (failure != null && source.state().lastLargeWrite() <= applied) {
+          if (failure != null && source.state().largeWritesAfter(applied) == 0) {
             RequestException error = noLeader(failure);
             watchers.forEach(watcher -> watcher.fail(error));
           }

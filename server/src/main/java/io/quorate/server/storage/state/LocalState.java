@@ -373,8 +373,8 @@ public final class LocalState implements StateAccess {
   }
 
   @Override
-  public long lastLargeWrite() {
-    return query(Engine::lastLargeWrite).orElse(0L);
+  public int largeWritesAfter(long index) {
+    return query(engine -> engine.largeWritesAfter(index)).orElse(0);
   }
 
   @Override

@@ -27,8 +27,8 @@ public interface StateAccess {
 
   TermIndex durable();
 
-  /** See {@link io.quorate.engine.Engine#lastLargeWrite}. */
-  default long lastLargeWrite() {
+  /** See {@link io.quorate.engine.Engine#largeWritesAfter}. */
+  default int largeWritesAfter(long index) {
     return 0;
   }
 

@@ -99,14 +99,14 @@ class ReplicaStatusPublisherTest {
     leader.voters("a", "b", "c").caughtUp("b", "c");
     var report = Progress.newBuilder().setAppliedIndex(100);
     lagMonitor.onProgress(report.setNodeId("b").setBytesAboveReserve(-5).build());
-    assertEquals(Long.MAX_VALUE, lagMonitor.majorityBytesAboveReserve(0, 10));
+    assertEquals(Long.MAX_VALUE, lagMonitor.majorityBytesAboveReserve(_ -> 0));
 
     lagMonitor.onProgress(report.setNodeId("c").setBytesAboveReserve(70).build());
-    assertEquals(70, lagMonitor.majorityBytesAboveReserve(100, 10));
-    assertEquals(50, lagMonitor.majorityBytesAboveReserve(102, 10));
+    assertEquals(70, lagMonitor.majorityBytesAboveReserve(_ -> 0));
+    assertEquals(50, lagMonitor.majorityBytesAboveReserve(applied -> 120 - applied));
 
     leader.unresponsive("c");
-    assertEquals(-5, lagMonitor.majorityBytesAboveReserve(100, 10));
+    assertEquals(-5, lagMonitor.majorityBytesAboveReserve(_ -> 0));
   }
 
   @Test
