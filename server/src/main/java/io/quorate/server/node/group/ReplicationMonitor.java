@@ -127,7 +127,7 @@ final class ReplicationMonitor implements ProgressReporter.Source {
     report
         .setOperations(core.operations())
         .setDiskFull(core.isDiskFull())
-        .setBytesAboveReserve(core.node.disk().usage().bytesAboveReserve())
+        .setBytesAboveReserve(core.node.disk().lastBytesAboveReserve())
         .setSyncing(core.fetcher.isFetching());
     consistencyChecker.mark().ifPresent(report::setMark);
     configurationChecker.report().ifPresent(report::setConfiguration);

@@ -116,6 +116,11 @@ public final class DiskSpaceMonitor implements AutoCloseable {
     return space;
   }
 
+  /** Returns the space above the reserve as of the last poll. Never blocks. */
+  public long lastBytesAboveReserve() {
+    return usableBytes - config.fullBytes();
+  }
+
   /** Measures the file system. */
   public DiskUsage usage() {
     File file = dataDir.toFile();
