@@ -52,6 +52,9 @@ final class UpstreamSelector {
    */
   private final Map<String, Backoff> returnBackoffs = new HashMap<>();
 
+  /** The upstreams on which the mirror fell behind, and the time until which it avoids them. */
+  private final Map<String, Deadline> slowUpstreams = new HashMap<>();
+
   /** The probes of the current round, in order of preference. */
   private final Map<String, CompletableFuture<Boolean>> probes = new LinkedHashMap<>();
 
@@ -113,24 +116,28 @@ final class UpstreamSelector {
     backoffs.remove(address);
   }
 
-  /** Avoids an upstream on which the mirror fell behind, because the probes cannot detect that. */
+  /**
+   * Avoids an upstream on which the mirror fell behind, because the probes cannot detect that. It
+   * is still better than one that has lost contact with the leader.
+   */
   void onTooSlow(String address) {
-    backoffs.put(address, backoff(MAX_BACKOFF));
-    returnBackoffs.put(address, backoff(MAX_BACKOFF));
+    slowUpstreams.put(address, Deadline.after(MAX_BACKOFF));
   }
 
   /**
    * Returns an upstream to switch to, if the probes have found one. Starts new probes when they are
    * due, and never blocks.
    *
-   * @param stale whether the current upstream has lost contact with the leader or is too slow, in
-   *     which case any other is better; otherwise only one that is configured earlier
+   * @param stale whether the current upstream has lost contact with the leader, in which case any
+   *     other is better
+   * @param slow whether the mirror is falling behind, in which case any other is better that was
+   *     not slow too; otherwise only one that is configured earlier
    */
-  Optional<String> betterThan(String current, boolean stale) {
+  Optional<String> betterThan(String current, boolean stale, boolean slow) {
     if (probes.isEmpty()) {
       if (nextProbe.isPast()) {
         nextProbe = Deadline.after(PROBE_INTERVAL);
-        alternatives(current, stale).forEach(address -> probes.put(address, probe(address, stale)));
+        alternatives(current, stale, slow).forEach(address -> probes.put(address, probe(address, stale)));
       }
       return Optional.empty();
     }
@@ -146,7 +153,7 @@ final class UpstreamSelector {
     }
     probes.clear();
     Optional<String> best =
-        alternatives(current, stale).stream().filter(healthy::contains).findFirst();
+        alternatives(current, stale, slow).stream().filter(healthy::contains).findFirst();
     best.ifPresent(address -> backoffs(stale).compute(address, (_, previous) -> next(previous)));
     return best;
   }
@@ -155,17 +162,19 @@ final class UpstreamSelector {
     return stale ? backoffs : returnBackoffs;
   }
 
-  private List<String> alternatives(String current, boolean stale) {
+  private List<String> alternatives(String current, boolean stale, boolean slow) {
+    slowUpstreams.values().removeIf(Deadline::isPast);
     Map<String, Backoff> delays = backoffs(stale);
     Set<String> below =
         context.descendants().mirrors().stream()
             .filter(MirrorReports::isReachable)
             .map(MirrorStatus::getAddress)
             .collect(Collectors.toSet());
-    return (stale
+    return (stale || slow
             ? all().stream()
             : config.upstreams().stream().takeWhile(it -> !it.equals(current)))
         .filter(address -> !address.equals(current) && !below.contains(address))
+        .filter(address -> stale || !slowUpstreams.containsKey(address))
         .filter(address -> !delays.containsKey(address) || delays.get(address).until().isPast())
         .toList();
   }
@@ -197,10 +206,7 @@ final class UpstreamSelector {
     Duration doubled =
         (previous == null || previous.expiry().isPast() ? PROBE_INTERVAL : previous.delay())
             .multipliedBy(2);
-    return backoff(Collections.min(List.of(doubled, MAX_BACKOFF)));
-  }
-
-  private static Backoff backoff(Duration delay) {
+    Duration delay = Collections.min(List.of(doubled, MAX_BACKOFF));
     return new Backoff(delay, Deadline.after(delay), Deadline.after(delay.plus(MAX_BACKOFF)));
   }
 }

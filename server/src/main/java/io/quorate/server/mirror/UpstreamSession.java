@@ -220,7 +220,7 @@ final class UpstreamSession {
           "the entry after %s cannot be applied: %s".formatted(state.applied(), e));
     }
     if (batch.getDigest().isEmpty()) {
-      // Read indexes wait behind a backlog, which is no reason to leave while it shrinks.
+      // Read indexes wait behind a backlog, so maintain() checks the lag instead.
       freshUntil = Deadline.after(STALE_AFTER);
     } else {
       verified = true;
@@ -293,7 +293,7 @@ final class UpstreamSession {
       startLagPeriod();
     }
     boolean stale = freshUntil.isPast();
-    switchTarget = selector.betterThan(address, stale || fallingBehind).orElse(null);
+    switchTarget = selector.betterThan(address, stale, fallingBehind).orElse(null);
     if (switchTarget == null) {
       return;
     }
@@ -302,7 +302,7 @@ final class UpstreamSession {
     }
     if (fallingBehind) {
       selector.onTooSlow(address);
-      throw unavailable("this mirror exceeds replication.max_lag, and is not catching up");
+      throw unavailable("this mirror is more than %d s behind (replication.max_lag), and its staleness is growing".formatted(lagPeriod().toSeconds()));
     }
     throw unavailable("a preferred upstream is available again");
   }
