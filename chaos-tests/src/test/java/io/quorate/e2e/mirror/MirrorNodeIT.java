@@ -64,6 +64,8 @@ import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.store.DurableFiles;
 import io.quorate.store.StateDirectory;
 import io.quorate.tls.CertifiedKey;
+import java.util.stream.Stream;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -386,7 +388,7 @@ class MirrorNodeIT {
     ClusterNode middle = mirror("middle", root, "snapshot.rate_bytes_per_second=1KiB");
     start(leaf, upstreams(middle.address()), NO_FALLBACK);
     Path transfer = leaf.data().resolve("mirror").resolve("transfer");
-    await().until(() -> transfer.toFile().list().length > 0);
+    await().until(() -> Stream.of(transfer.toFile().listFiles()).anyMatch(download -> new File(download, "manifest.json").exists()));
     leaf.terminate();
     assertEquals(1, transfer.toFile().list().length);
 
