@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param next the key at which the task continues
  */
 record IndexTask(long collection, int position, String name, Bytes next) {
-  /** The most tasks that {@link #due} reads. Part of the entry version. */
+  /** The most tasks that {@link #due} reads. Changing it requires a new entry version. */
   private static final int MAX_SCANNED = 1024;
 
   /** Returns whether there is any task. */

@@ -92,7 +92,7 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
         .orElse(this);
   }
 
-  /** Omits the suspects that are ahead of all other members. Empty if that could lose a write. */
+  /** Omits the suspects that are ahead of all other members, unless that could lose a write. */
   private Optional<MemberStates> withoutTailOf(Predicate<String> suspect) {
     PromotionStepReply best = without(Sets.filter(byId.keySet(), suspect::test)).best();
     Map<String, PromotionStepReply> ahead =

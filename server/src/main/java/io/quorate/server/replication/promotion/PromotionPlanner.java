@@ -92,7 +92,8 @@ record PromotionPlanner(Promotion request, @Nullable ReplicationModeChange modeC
 
   /**
    * Returns the error for a target that did not respond. A primary that reaches no replica may have
-   * faulty links itself, so it reports itself as unavailable, and the client tries another member.
+   * faulty peer connections itself, so it reports itself as unavailable, and the client tries
+   * another member.
    */
   private static RequestException unreachable(MemberStates states, String message) {
     boolean alone =
