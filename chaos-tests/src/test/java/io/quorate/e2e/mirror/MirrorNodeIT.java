@@ -29,6 +29,7 @@ import io.quorate.proto.internal.v1.DelegatedCaller;
 import io.quorate.proto.internal.v1.LogEntry;
 import io.quorate.proto.internal.v1.ShippedEntry;
 import io.quorate.proto.internal.v1.TailEnd;
+import io.quorate.proto.internal.v1.TailReadIndexReply;
 import io.quorate.proto.internal.v1.TailResponse;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ClusterStatus;
@@ -64,7 +65,6 @@ import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.store.DurableFiles;
 import io.quorate.store.StateDirectory;
 import io.quorate.tls.CertifiedKey;
-import java.util.stream.Stream;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -72,7 +72,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -337,6 +339,34 @@ class MirrorNodeIT {
   }
 
   @Test
+  void aMirrorPrefersASlowUpstreamToOneWithoutALeader() throws Exception {
+    startRoot();
+    ClusterNode mirror = mirror("mirror", root, "replication.max_lag=1s", NO_FALLBACK);
+    var slow =
+        scripted(position ->
+            List.of(TailResponse.newBuilder().setBatch(ScriptedUpstream.batchAfter(position))));
+    var hasSentBatch = new AtomicBoolean();
+    var leaderless =
+        scripted(position ->
+            List.of(
+                hasSentBatch.getAndSet(true)
+                    ? TailResponse.newBuilder()
+                        .setReadIndex(TailReadIndexReply.newBuilder().setId(-1))
+                    : TailResponse.newBuilder().setBatch(ScriptedUpstream.batchAfter(position))));
+    for (var upstream : List.of(slow, leaderless)) {
+      upstream.repeats = true;
+      upstream.status = clusterStatus(root);
+    }
+    mirror.terminate();
+    start(mirror, upstreams(slow.address(), leaderless.address()));
+    await().until(hasSentBatch::get);
+
+    // A mirror otherwise avoids a slow upstream for a minute.
+    await().atMost(Duration.ofSeconds(40)).until(() -> slow.streams.get() > 1);
+    mirror.terminate();
+  }
+
+  @Test
   void aCrashedMirrorReplaysItsLogWithoutAnUpstream() throws Exception {
     startRoot();
     cluster.checkSafetyOnly();
@@ -388,7 +418,10 @@ class MirrorNodeIT {
     ClusterNode middle = mirror("middle", root, "snapshot.rate_bytes_per_second=1KiB");
     start(leaf, upstreams(middle.address()), NO_FALLBACK);
     Path transfer = leaf.data().resolve("mirror").resolve("transfer");
-    await().until(() -> Stream.of(transfer.toFile().listFiles()).anyMatch(download -> new File(download, "manifest.json").exists()));
+    await()
+        .until(() ->
+            Stream.of(transfer.toFile().listFiles())
+                .anyMatch(download -> new File(download, "manifest.json").exists()));
     leaf.terminate();
     assertEquals(1, transfer.toFile().list().length);
 

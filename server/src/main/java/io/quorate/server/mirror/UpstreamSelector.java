@@ -137,7 +137,8 @@ final class UpstreamSelector {
     if (probes.isEmpty()) {
       if (nextProbe.isPast()) {
         nextProbe = Deadline.after(PROBE_INTERVAL);
-        alternatives(current, stale, slow).forEach(address -> probes.put(address, probe(address, stale)));
+        alternatives(current, stale, slow)
+            .forEach(address -> probes.put(address, probe(address, stale)));
       }
       return Optional.empty();
     }

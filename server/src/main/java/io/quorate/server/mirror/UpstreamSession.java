@@ -302,7 +302,9 @@ final class UpstreamSession {
     }
     if (fallingBehind) {
       selector.onTooSlow(address);
-      throw unavailable("this mirror is more than %d s behind (replication.max_lag), and its staleness is growing".formatted(lagPeriod().toSeconds()));
+      throw unavailable(
+          "this mirror is more than %d s behind (replication.max_lag), and its staleness is growing"
+              .formatted(lagPeriod().toSeconds()));
     }
     throw unavailable("a preferred upstream is available again");
   }
