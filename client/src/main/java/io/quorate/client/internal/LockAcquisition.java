@@ -33,6 +33,9 @@ final class LockAcquisition {
   /** How long one request waits. This limits how long a frozen node can delay the next waiter. */
   private static final long REQUEST_WAIT_MS = 3_000;
 
+  /** How late the reply to a waiting request may be. It doubles with each failure in a row. */
+  private static final Duration FIRST_REPLY_TIMEOUT = Duration.ofSeconds(3);
+
   private final LockCalls calls;
   private final String name;
   private final ByteString value;
@@ -97,7 +100,7 @@ final class LockAcquisition {
     while (true) {
       try {
         var lease = liveLease();
-        var reply = request(lease.lease().id());
+        var reply = request(lease.lease().id(), failures);
         failures = 0;
         if (reply.getAcquired() && !lease.lease().remaining().isZero()) {
           renewer = null;
@@ -150,7 +153,7 @@ final class LockAcquisition {
     return started;
   }
 
-  private AcquireLockReply request(long leaseId) {
+  private AcquireLockReply request(long leaseId, int failures) {
     var remainingNanos = waitNanos - elapsedNanos();
     var waitMs =
         remainingNanos <= 0
@@ -163,9 +166,12 @@ final class LockAcquisition {
             .setValue(value)
             .setWaitMs((int) waitMs)
             .build();
-    return calls
-        .unary()
-        .send(LockGrpc.getAcquireMethod(), request, calls.options().timeout().plusMillis(waitMs));
+    var timeout = calls.options().timeout();
+    var limit = FIRST_REPLY_TIMEOUT.multipliedBy(1L << Math.min(failures, 8));
+    if (waitMs > 0 && limit.compareTo(timeout) < 0) {
+      timeout = limit;
+    }
+    return calls.unary().send(LockGrpc.getAcquireMethod(), request, timeout.plusMillis(waitMs));
   }
 
   /** Revokes the current lease, if any. Returns false if it is left to expire instead. */
