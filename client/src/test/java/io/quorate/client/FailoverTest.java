@@ -178,6 +178,20 @@ class FailoverTest {
   }
 
   @Test
+  void aLongReadLeavesAFrozenLeaderOnceItIsReplaced() {
+    var node = cluster.node(1);
+    node.freeze();
+    var before = node.received().size();
+    var collection = client.collection("c").withTimeout(Duration.ofMinutes(10));
+    var unused = collection.async().count(Filter.all());
+    await().until(() -> node.received().size() > before);
+    cluster.elect(cluster.node(2));
+    await()
+        .until(() ->
+            cluster.node(2).received().stream().anyMatch(it -> it.getRead().hasCountDocuments()));
+  }
+
+  @Test
   void avoidsAFrozenNodeUntilItRecovers() {
     var node = cluster.node(1);
     node.freeze();

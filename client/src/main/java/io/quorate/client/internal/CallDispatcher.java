@@ -443,7 +443,12 @@ final class CallDispatcher implements Connection.Events {
   @Override
   public void onTopology(Connection connection, Topology topology) {
     lostWrites.onTerm(topology.getTerm());
+    var formerLeader = members.leader();
     if (members.update(connection, topology)) {
+      if (formerLeader != null && formerLeader != members.leader() && hasLongCall(formerLeader)) {
+        // Such a call is not overdue for a long time, so nothing else would check this node.
+        members.suspect(formerLeader);
+      }
       wakeAll();
     }
     if (connection.epoch() > epoch) {
@@ -452,6 +457,13 @@ final class CallDispatcher implements Connection.Events {
       }
       epoch = connection.epoch();
     }
+  }
+
+  private boolean hasLongCall(Endpoint node) {
+    return outstanding.stream()
+        .filter(Call::isLongRunning)
+        .flatMap(call -> call.pendingAttempts.stream())
+        .anyMatch(attempt -> attempt.connection.node() == node);
   }
 
   @Override
