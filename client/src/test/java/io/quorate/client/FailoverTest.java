@@ -192,6 +192,18 @@ class FailoverTest {
   }
 
   @Test
+  void aLockWaiterLeavesAFrozenLeaderOnceItIsReplaced() {
+    var waiter = cluster.client().timeout(Duration.ofMinutes(10)).build();
+    try (waiter) {
+      var unused = CompletableFuture.runAsync(() -> waiter.locks().acquire("lock").close());
+      await().until(() -> cluster.node(1).lockRequests.get() > 0);
+      cluster.node(1).freeze();
+      cluster.elect(cluster.node(2));
+      await().atMost(Duration.ofMinutes(1)).until(() -> cluster.node(2).lockRequests.get() > 0);
+    }
+  }
+
+  @Test
   void avoidsAFrozenNodeUntilItRecovers() {
     var node = cluster.node(1);
     node.freeze();

@@ -10,6 +10,8 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.stub.StreamObserver;
 import io.quorate.client.FakeCluster.Reaction;
+import io.quorate.proto.v1.AcquireLockReply;
+import io.quorate.proto.v1.AcquireLockRequest;
 import io.quorate.proto.v1.ClientFrame;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ClusterStatus;
@@ -19,6 +21,7 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.LeaderChange;
 import io.quorate.proto.v1.LocalStatusRequest;
+import io.quorate.proto.v1.LockGrpc;
 import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.PromoteReplicaRequest;
@@ -44,6 +47,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
@@ -72,6 +76,7 @@ final class FakeNode {
   private volatile int largestFrame;
   private volatile @Nullable SslContext tls;
   final CompletableFuture<StreamObserver<LeaderChange>> pendingTransfer = new CompletableFuture<>();
+  final AtomicInteger lockRequests = new AtomicInteger();
   private final List<String> callers = new CopyOnWriteArrayList<>();
   private final List<Integer> frames = new CopyOnWriteArrayList<>();
 
@@ -171,6 +176,7 @@ final class FakeNode {
               .addService(cluster.watch.servedBy(this))
               .addService(new KvService())
               .addService(new ClusterService())
+              .addService(new LockService())
               .build()
               .start();
       server = started;
@@ -406,6 +412,14 @@ final class FakeNode {
           streams.remove(out);
         }
       };
+    }
+  }
+
+  /** Counts the requests for a lock, and never responds. */
+  private final class LockService extends LockGrpc.LockImplBase {
+    @Override
+    public void acquire(AcquireLockRequest request, StreamObserver<AcquireLockReply> out) {
+      lockRequests.incrementAndGet();
     }
   }
 
