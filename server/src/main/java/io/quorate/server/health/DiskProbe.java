@@ -93,7 +93,10 @@ public final class DiskProbe implements AutoCloseable {
         failure = e.toString();
       }
       attempt = new Attempt(start, Duration.ofNanos(System.nanoTime() - start), failure);
-      LockSupport.parkNanos(this, timeout.toNanos() * 2 / 5);
+      // A write that blocks may consume the permit that close has given.
+      if (!closed) {
+        LockSupport.parkNanos(this, timeout.toNanos() * 2 / 5);
+      }
     }
   }
 
