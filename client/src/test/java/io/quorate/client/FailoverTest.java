@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class FailoverTest {
@@ -192,6 +193,7 @@ class FailoverTest {
   }
 
   @Test
+  @Tag("integration") // slow
   void aLockWaiterLeavesAFrozenLeaderOnceItIsReplaced() {
     var waiter = cluster.client().timeout(Duration.ofMinutes(10)).build();
     try (waiter) {

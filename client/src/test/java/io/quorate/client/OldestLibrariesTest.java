@@ -7,12 +7,14 @@ import com.google.protobuf.Message;
 import io.grpc.Channel;
 import io.opentelemetry.api.OpenTelemetry;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A smoke test that the build also runs against the oldest supported versions of gRPC, protobuf and
  * OpenTelemetry (see pom.xml).
  */
+@Tag("integration") // slow
 class OldestLibrariesTest {
   @Test
   void putsAndScans() {

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -91,6 +92,7 @@ class WatchTest {
   }
 
   @Test
+  @Tag("integration") // slow
   void theWarningAboutAnOutageStatesItsCauseOnce() {
     var warning = new CompletableFuture<String>();
     var appender =
@@ -167,6 +169,7 @@ class WatchTest {
   }
 
   @Test
+  @Tag("integration") // slow
   void leavesANodeThatHasFallenSilent() {
     try (var watch = all.open()) {
       var silent = servingNode();

@@ -25,6 +25,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -342,6 +343,7 @@ class WriteOutcomeTest {
    * client's event loop.
    */
   @Test
+  @Tag("integration") // slow
   void reportsOutcomesWhenTheEventLoopIsBlocked() {
     var stalled = new AtomicBoolean();
     var unblock = new CompletableFuture<Void>();

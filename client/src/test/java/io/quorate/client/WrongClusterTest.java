@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -66,6 +67,7 @@ class WrongClusterTest {
   }
 
   @Test
+  @Tag("integration") // slow
   void namesTheWrongClusterOnceWhenSomeNodesAreDown() {
     cluster.recreate("second group");
     cluster.node(1).kill();
@@ -93,6 +95,7 @@ class WrongClusterTest {
   }
 
   @Test
+  @Tag("integration") // slow
   void usesOneClusterWhenEndpointsSpanTwo() {
     try (var second = new FakeCluster(1)) {
       second.group.id = "second group";

@@ -19,6 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Checks that cached reads are consistent with a view's snapshot while other entries are applied
  * concurrently.
  */
+@Tag("integration") // slow
 class CachedReadsTest {
   private static final int KEYS = 40;
   private static final int ENTRIES = 3_000;

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Checks that nodes whose header tables hold all, some and none of the keys compute the same
  * results and digests. As in a server, each table is loaded while entries are applied.
  */
+@Tag("integration") // slow
 class HeaderCoverageTest {
   private static final int KEYS = 1_500;
 

@@ -29,9 +29,11 @@ import java.util.TreeSet;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the operations whose changes do not fit in memory. */
+@Tag("integration") // slow
 class LargeOperationTest extends EngineFixture {
   private static final int KEYS = 24_000;
   private static final long LEASE = 7;

@@ -34,6 +34,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -46,6 +47,7 @@ class PastRevisionTest extends EngineFixture {
 
   /** The model replays the changes forward, and never looks at their previous records. */
   @Test
+  @Tag("integration") // slow
   void pastReadsMatchAModel(@TempDir Path directories) {
     Seeds.check(
         3,
@@ -299,6 +301,7 @@ class PastRevisionTest extends EngineFixture {
   }
 
   @Test
+  @Tag("integration") // slow
   void stepsAtOneRevisionShareOnePassOverTheChanges() {
     driver.run(ON);
     var random = new Random(1);

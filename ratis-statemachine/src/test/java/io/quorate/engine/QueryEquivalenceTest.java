@@ -29,12 +29,14 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Runs up to 10,000 random queries on an indexed and an unindexed collection, while documents and
  * indexes change. Both must return the pages of a model that filters and sorts in memory.
  */
+@Tag("integration") // slow
 class QueryEquivalenceTest extends EngineFixture {
   private static final int ROUNDS = 50;
   private static final int QUERIES_PER_ROUND = TestScale.of(40, 200);

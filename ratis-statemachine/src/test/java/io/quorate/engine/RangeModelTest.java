@@ -26,10 +26,12 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares random ranges and nested transactions, as writes and as reads, with a sorted map. */
+@Tag("integration") // slow
 class RangeModelTest extends EngineFixture {
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();

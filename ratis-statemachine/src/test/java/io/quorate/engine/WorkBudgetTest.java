@@ -34,6 +34,7 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -205,6 +206,7 @@ class WorkBudgetTest {
   }
 
   @Test
+  @Tag("integration") // slow
   void randomDeferralsHaveTheSameOutcomeOnANodeThatRestarts(@TempDir Path otherDirectory) {
     try (var other = new Driver(otherDirectory)) {
       other.run(

@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -80,6 +81,7 @@ class CompactionControlTest {
   /** The tombstones of the largest values fit in one block, and overlap all of the data. */
   @ParameterizedTest
   @CsvSource({"100, 200000", "5000, 4000", "100000, 200"})
+  @Tag("integration") // slow
   void reclaimsScatteredDeletesInStepsThatFit(int count, int valueBytes) {
     suspend();
     List<Bytes> keys = keys(count);
@@ -94,6 +96,7 @@ class CompactionControlTest {
   }
 
   @Test
+  @Tag("integration") // slow
   void reclaimsOverwrittenValuesWhileSuspended() {
     suspend();
     List<Bytes> keys = keys(1000);

@@ -18,6 +18,7 @@ import java.util.Locale;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -63,6 +64,7 @@ class EmptyRangesTest {
   }
 
   @Test
+  @Tag("integration") // slow
   void rangesAgreeWithAModel() {
     var model = new TreeSet<Integer>();
     Seeds.check(

@@ -36,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ConnectionLimiterTest {
@@ -150,6 +151,7 @@ class ConnectionLimiterTest {
   }
 
   @Test
+  @Tag("integration") // slow
   void idleConnectionsMakeRoomForNewOnesButThoseWithCallsStayOpen() throws IOException {
     var sockets = new ArrayList<Socket>();
     try (var node = new TestGrpcServer(new ClientLimits(2, 2))) {

@@ -30,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class HttpServerTest {
@@ -122,6 +123,7 @@ class HttpServerTest {
   }
 
   @Test
+  @Tag("integration") // slow
   void closesAConnectionThatTricklesHeaders() throws Exception {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
       assertEquals("HTTP/1.1 200 OK", probe(socket));

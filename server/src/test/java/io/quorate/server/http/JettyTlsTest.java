@@ -31,6 +31,7 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -140,6 +141,7 @@ class JettyTlsTest {
   }
 
   @Test
+  @Tag("integration") // slow
   void slowHeadersTimeOutButABusyConnectionDoesNot() throws Exception {
     start("require", Duration.ofSeconds(2));
     SSLContext client = client();

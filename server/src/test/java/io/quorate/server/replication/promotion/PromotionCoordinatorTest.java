@@ -27,6 +27,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
@@ -468,6 +469,7 @@ class PromotionCoordinatorTest {
   }
 
   @Test
+  @Tag("integration") // slow
   void doesNotRetryATargetThatCannotPersistTheBallot() throws IOException {
     try (var members = new FakeMembers(directory, 3, "semi-sync")) {
       Files.createDirectory(directory.resolve("n2/node.json.new"));
@@ -535,6 +537,7 @@ class PromotionCoordinatorTest {
   }
 
   @Test
+  @Tag("integration") // slow
   void aPrimaryThatHangsWhileItIsSealedDoesNotBlockItsOwnReplacement() {
     try (var members = new FakeMembers(directory, 3, "semi-sync")) {
       var n1 = members.get(1);

@@ -7,9 +7,11 @@ import io.quorate.server.storage.disk.TestDisks;
 import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("integration") // slow
 class StateFlusherTest {
   @Test
   void flushesEntriesThatTookLongToApplyBeforeTheOtherLimits(@TempDir Path directory) {
