@@ -27,7 +27,6 @@ final class Endpoint {
   /** The node's name from the topology, or its address until the name is known. */
   String name;
 
-  boolean voter = true;
   boolean serving = true;
   String region = "";
   int readWeight = 1;
@@ -156,7 +155,6 @@ final class Endpoint {
   void updateFrom(Topology.Node member) {
     id = member.id();
     name = member.name();
-    voter = member.voter();
     serving = member.serving();
     region = member.region().orElse("");
     readWeight = member.readWeight();
