@@ -236,11 +236,6 @@ public final class ReplicationTracker {
     return member == null ? -1 : member.fsynced;
   }
 
-  public synchronized long appliedIndex(String peer) {
-    Member member = members.get(peer);
-    return member == null ? -1 : member.applied;
-  }
-
   public synchronized Optional<Duration> sinceLastReply(String peer) {
     Member member = members.get(peer);
     return member == null || !member.replied

@@ -59,7 +59,7 @@ class PendingSnapshotTest implements SnapshotTransfer {
     host = new StandaloneRaftHost(directory);
     state = host.state;
     group = host.voters("first", "second").withLearner(host.self);
-    member = host.create(group, new StateMachineResources(state, host::openState, this));
+    member = host.create(group, new StateMachineResources(state, host::openState, this, false));
     member.start();
     supervisor = new RaftMemberSupervisor(member, state, () -> true, () -> {});
     first = host.leader("first", 1);

@@ -85,7 +85,8 @@ class RaftServerHostTest {
               new StateMachineResources(
                   local,
                   () -> Engine.open(directory.resolve(state), StoreOptions.SMALL),
-                  new StandaloneRaftHost.NoSnapshots()));
+                  new StandaloneRaftHost.NoSnapshots(),
+                  false));
       group.start();
       groups.put(id, group);
       states.put(id, local);

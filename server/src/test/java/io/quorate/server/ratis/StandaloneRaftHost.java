@@ -81,7 +81,7 @@ final class StandaloneRaftHost implements AutoCloseable {
 
   /** Creates a group without starting it. It cannot download snapshots. */
   RatisGroup create(GroupSpec spec, Supplier<Engine> source) {
-    return create(spec, new StateMachineResources(state, source, new NoSnapshots()));
+    return create(spec, new StateMachineResources(state, source, new NoSnapshots(), false));
   }
 
   RatisGroup create(GroupSpec spec, StateMachineResources local) {

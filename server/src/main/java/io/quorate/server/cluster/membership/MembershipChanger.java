@@ -33,10 +33,6 @@ public final class MembershipChanger {
   private final Runnable precondition;
   private final ReentrantLock lock = new ReentrantLock();
 
-  public MembershipChanger(Replicator replicator) {
-    this(replicator, () -> {});
-  }
-
   /**
    * Creates a changer whose changes can be blocked.
    *

@@ -11,10 +11,4 @@ import java.util.function.Supplier;
  *     data
  */
 public record StateMachineResources(
-    LocalState state, Supplier<Engine> source, SnapshotTransfer snapshots, boolean witness) {
-  /** Creates an instance for a regular node, which unlike a witness stores user data. */
-  public StateMachineResources(
-      LocalState state, Supplier<Engine> source, SnapshotTransfer snapshots) {
-    this(state, source, snapshots, false);
-  }
-}
+    LocalState state, Supplier<Engine> source, SnapshotTransfer snapshots, boolean witness) {}

@@ -104,7 +104,7 @@ class ClusterAdminTest {
             new LeadershipTransferTargets(raft, health, probe),
             (_, _, _) -> beforeTransfer.run(),
             intents::add);
-    MembershipChanger reconfiguration = new MembershipChanger(raft);
+    MembershipChanger reconfiguration = new MembershipChanger(raft, () -> {});
     MemberRegistrar registration =
         new MemberRegistrar(raft, registry, registry, health, () -> self);
     MembershipReconciler reconciler =

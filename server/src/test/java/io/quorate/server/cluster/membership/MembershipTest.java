@@ -61,7 +61,7 @@ class MembershipTest {
   private final Identity self = FakeNetwork.identity(A);
   private final PeerHealth health =
       new PeerHealth(raft, network, network, () -> self, Duration.ofSeconds(30));
-  private final MembershipChanger reconfiguration = new MembershipChanger(raft);
+  private final MembershipChanger reconfiguration = new MembershipChanger(raft, () -> {});
   private final MemberRegistrar registration =
       new MemberRegistrar(raft, registry, registry, health, () -> self);
   private long nanos;

@@ -84,12 +84,13 @@ class WriteConcernWaiterTest {
     var concerns = new WriteConcernWaiter(group, tracker, joining::contains, "c"::equals);
     assertThrows(
         RequestException.class, () -> concerns.check(concern(Concern.Kind.MEMBERS, 3, false)));
+    long index = 0;
     for (Concern concern :
         List.of(
             concern(Concern.Kind.ALL, 0, true),
             concern(Concern.Kind.MAJORITY, 0, true),
             concern(Concern.Kind.MEMBERS, 2, true))) {
-      long index = tracker.appliedIndex("b") + 2;
+      index++;
       tracker.onApplied("c", index);
       var met = concerns.await(concern, index, Deadline.after(Duration.ofMinutes(1)));
       assertFalse(met.isDone(), concern::toString);
