@@ -62,7 +62,8 @@ public final class NodeThreads {
   /**
    * Runs {@code callback} when the future completes, like {@link CompletableFuture#whenComplete}.
    * If the future fails with an {@link Error} or the callback throws one, the node's {@link
-   * FatalErrorHandler} is notified.
+   * FatalErrorHandler} is notified. The callback must not throw an exception, because no caller
+   * would see it.
    */
   public static <T> void whenDone(
       CompletableFuture<T> future, BiConsumer<? super T, ? super Throwable> callback) {

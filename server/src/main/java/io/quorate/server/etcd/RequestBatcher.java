@@ -15,6 +15,7 @@ import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.WriteApi;
+import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.rpc.AsyncCalls;
 import java.util.ArrayList;
 import java.util.List;
@@ -123,7 +124,7 @@ final class RequestBatcher<Q, R> {
               .handle((reply, failure) ->
                   failure == null ? result.complete(reply) : result.completeExceptionally(failure));
     }
-    AsyncCalls.whenDone(
+    NodeThreads.whenDone(
         CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new)),
         (_, _) -> memory.close());
   }

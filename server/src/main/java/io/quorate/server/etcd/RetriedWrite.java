@@ -8,6 +8,7 @@ import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WriteApi;
+import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.rpc.AsyncCalls;
 import java.time.Duration;
 import java.util.List;
@@ -59,7 +60,7 @@ final class RetriedWrite {
   }
 
   private void attempt() {
-    AsyncCalls.whenDone(
+    NodeThreads.whenDone(
         AsyncCalls.call(() -> api.writeAll(request, context, executor).getFirst()),
         (done, failure) -> {
           if (failure == null) {

@@ -8,7 +8,7 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.api.LockApi;
 import io.quorate.server.api.Priority;
 import io.quorate.server.api.RequestContext;
-import io.quorate.server.rpc.AsyncCalls;
+import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.rpc.RpcCall;
 import io.quorate.server.rpc.SingleReply;
@@ -35,7 +35,7 @@ public record GrpcLockService(LockApi locks, GrpcErrorMapper errors) implements 
 
   private CompletableFuture<AcquireLockReply> acquire(AcquireLockRequest request, RpcCall call) {
     var reply = locks.acquire(request, context(call));
-    AsyncCalls.whenDone(call.ended(), (_, _) -> reply.cancel(false));
+    NodeThreads.whenDone(call.ended(), (_, _) -> reply.cancel(false));
     return reply;
   }
 

@@ -16,6 +16,7 @@ import io.quorate.server.api.ClientKey;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
+import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.rpc.CallerInterceptor;
 import io.quorate.server.rpc.GrpcErrorMapper;
@@ -179,7 +180,7 @@ final class GrpcRpcCall extends RpcCall {
     super.step();
     if (closed && replyMemory != null) {
       var memory = replyMemory;
-      AsyncCalls.whenDone(sent, (_, _) -> memory.close());
+      NodeThreads.whenDone(sent, (_, _) -> memory.close());
     }
     if (budget != null) {
       if (ended().isDone() || !call.isReady()) {
@@ -260,7 +261,7 @@ final class GrpcRpcCall extends RpcCall {
     sendHeaders();
     var encoded = ResponseMarshaller.concat(response, rest, ConnectionLimiter.closerOf(call));
     sent = CompletableFuture.runAsync(() -> call.sendMessage(encoded), AsyncCalls.SCANS);
-    AsyncCalls.whenDone(sent, (_, failure) -> wakeOrFail(failure));
+    NodeThreads.whenDone(sent, (_, failure) -> wakeOrFail(failure));
   }
 
   private void wakeOrFail(@Nullable Throwable failure) {
@@ -296,7 +297,7 @@ final class GrpcRpcCall extends RpcCall {
             ? Status.OK
             : Status.fromCodeValue(error.code().getNumber()).withDescription(error.getMessage());
     Metadata trailers = error == null ? new Metadata() : error.trailers();
-    AsyncCalls.whenDone(
+    NodeThreads.whenDone(
         sent, (_, failure) -> call.close(failure == null ? status : Status.INTERNAL, trailers));
   }
 

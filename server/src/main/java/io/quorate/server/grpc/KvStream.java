@@ -26,6 +26,7 @@ import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.TopologySource;
 import io.quorate.server.api.WriteApi;
 import io.quorate.server.concurrent.CoalescingSerialTask;
+import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import java.util.ArrayList;
@@ -410,7 +411,7 @@ final class KvStream implements StreamObserver<ByteString> {
       }
       pendingGets.add(admitted);
     } else {
-      AsyncCalls.whenDone(
+      NodeThreads.whenDone(
           AsyncCalls.call(() ->
               reads.read(request.getRead(), requestContext(List.of(admitted), admitted.memory()))),
           (reply, failure) -> finishRead(admitted, reply, failure));
@@ -424,7 +425,7 @@ final class KvStream implements StreamObserver<ByteString> {
     RequestContext context =
         requestContext(List.of(admitted), admitted.memory())
             .withCancellation(() -> !longReads.contains(id));
-    AsyncCalls.whenDone(
+    NodeThreads.whenDone(
         AsyncCalls.call(() -> reads.read(admitted.request().getRead(), context)),
         (reply, failure) -> {
           longReads.remove(id);
@@ -464,7 +465,7 @@ final class KvStream implements StreamObserver<ByteString> {
       long id = batch.get(i).request().getId();
       boolean returning = returnsValues(batch.get(i).request());
       RequestMemoryLimiter.Reservation memory = batch.get(i).memory();
-      AsyncCalls.whenDone(
+      NodeThreads.whenDone(
           replies.get(i),
           (reply, failure) -> {
             if (returning) {
@@ -491,9 +492,9 @@ final class KvStream implements StreamObserver<ByteString> {
             requests.size(), () -> reads.readAll(requests, requestContext(batch, values), loop));
     for (int i = 0; i < replies.size(); i++) {
       Admitted get = batch.get(i);
-      AsyncCalls.whenDone(replies.get(i), (reply, failure) -> finishRead(get, reply, failure));
+      NodeThreads.whenDone(replies.get(i), (reply, failure) -> finishRead(get, reply, failure));
     }
-    AsyncCalls.whenDone(
+    NodeThreads.whenDone(
         CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new)),
         (_, _) -> values.close());
   }

@@ -2,6 +2,7 @@ package io.quorate.server.grpc;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +16,7 @@ record UnaryReplies(GrpcErrorMapper errors) {
   <R> void send(StreamObserver<R> observer, Supplier<CompletableFuture<R>> call) {
     // With a cancel handler installed, gRPC drops a reply to a canceled call instead of throwing.
     ((ServerCallStreamObserver<R>) observer).setOnCancelHandler(() -> {});
-    AsyncCalls.whenDone(
+    NodeThreads.whenDone(
         AsyncCalls.call(call),
         (reply, failure) -> {
           if (failure != null) {

@@ -10,6 +10,7 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
+import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.http.route.ApiJson;
 import io.quorate.server.http.route.DisconnectMonitor;
 import io.quorate.server.http.route.HttpException;
@@ -117,7 +118,7 @@ final class GatewayCall extends RpcCall {
     memory.transferTo(ticket().client());
     var body = exchange.readBody(ticket(), method.maxRequestBytes(), InvocationType.BLOCKING);
     bodyRead = body.thenAcceptAsync(this::parse, executor());
-    AsyncCalls.whenDone(
+    NodeThreads.whenDone(
         bodyRead,
         (_, failure) -> {
           if (failure != null) {
@@ -163,7 +164,7 @@ final class GatewayCall extends RpcCall {
             client.close();
           }
         });
-    AsyncCalls.whenDone(
+    NodeThreads.whenDone(
         DisconnectMonitor.start(request, ended().copy(), () -> inputDiscarded = true),
         (_, _) -> cancel());
   }
@@ -250,7 +251,7 @@ final class GatewayCall extends RpcCall {
     var done = new Callback.Completable();
     written = done;
     ChunkWriter.write(stream, chunk, Callback.from(this::closeTail, done));
-    AsyncCalls.whenDone(
+    NodeThreads.whenDone(
         written,
         (_, failure) -> {
           if (failure != null) {
@@ -271,7 +272,7 @@ final class GatewayCall extends RpcCall {
   protected void finish(@Nullable RpcException error) {
     if (stream != null) {
       ByteBuffer last = error == null ? ByteBuffer.allocate(0) : line(toJson(error), _ -> {});
-      AsyncCalls.whenDone(
+      NodeThreads.whenDone(
           written,
           (_, failure) -> {
             if (failure == null) {
@@ -287,7 +288,7 @@ final class GatewayCall extends RpcCall {
             ? HttpReply.json(status(error.code()), Map.of(), toJson(error))
             : Objects.requireNonNullElse(
                 reply, new HttpReply(200, Map.of(), "application/json", List.of(), null));
-    AsyncCalls.whenDone(bodyRead, (_, _) -> exchange.finish(whole));
+    NodeThreads.whenDone(bodyRead, (_, _) -> exchange.finish(whole));
   }
 
   private Object toJson(RpcException error) {

@@ -16,9 +16,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.BiConsumer;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Provides the executors that all nodes in a process share, and helpers that turn an exception
@@ -134,20 +132,11 @@ public final class AsyncCalls {
     }
   }
 
-  /**
-   * Runs a callback when the future completes. The callback must not throw, because no caller would
-   * see the exception.
-   */
-  public static <R> void whenDone(
-      CompletableFuture<R> future, BiConsumer<? super R, ? super @Nullable Throwable> callback) {
-    NodeThreads.whenDone(future, callback);
-  }
-
   public static <R> CompletableFuture<R> callOn(
       Executor executor, Supplier<CompletableFuture<R>> call) {
     CompletableFuture<R> result = new CompletableFuture<>();
     executor.execute(() ->
-        whenDone(
+        NodeThreads.whenDone(
             call(call),
             (reply, failure) -> {
               if (failure != null) {

@@ -14,6 +14,7 @@ import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.concurrent.CoalescingSerialTask;
+import io.quorate.server.concurrent.NodeThreads;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
@@ -161,7 +162,7 @@ public abstract class RpcCall {
       requestsEnded = single;
       var memory = ticket().openMemory();
       requestMemory = memory;
-      AsyncCalls.whenDone(
+      NodeThreads.whenDone(
           AsyncCalls.call(() -> receive(memory)),
           (_, cause) -> {
             memory.close();
@@ -258,8 +259,8 @@ public abstract class RpcCall {
   public final void admit(Admission admission, Caller unverified) {
     Ticket admitted = admission.admit(method.type(), unverified, this::admitConnection);
     ticket = admitted;
-    AsyncCalls.whenDone(ended, (_, _) -> admitted.onReplied());
-    AsyncCalls.whenDone(released(), (_, _) -> admitted.close());
+    NodeThreads.whenDone(ended, (_, _) -> admitted.onReplied());
+    NodeThreads.whenDone(released(), (_, _) -> admitted.close());
     admitted.onRevoked(this::fail);
     onAdmitted();
   }
@@ -306,7 +307,7 @@ public abstract class RpcCall {
     if (!method.type().isLongLived() && result.getSerializedSize() > LARGE_REPLY_BYTES) {
       var memory = ticket().openMemory();
       memory.resize(result.getSerializedSize());
-      AsyncCalls.whenDone(ended, (_, _) -> memory.close());
+      NodeThreads.whenDone(ended, (_, _) -> memory.close());
     }
     return result;
   }

@@ -22,6 +22,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.RequestTrace;
 import io.quorate.server.api.RequestTrace.Phase;
+import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.storage.state.StateAccess;
 import io.quorate.store.CorruptStateException;
@@ -273,7 +274,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
       List<ReadRequest> gets, RequestContext call, Executor replyExecutor) {
     var batch = new ReadBatch(gets, call.memory());
     if (!batch.isEmpty()) {
-      AsyncCalls.whenDone(
+      NodeThreads.whenDone(
           failures.guard(() -> serve(gets.getFirst().getOptions(), call, batch)),
           (replies, failure) ->
               AsyncCalls.executeOrRun(replyExecutor, () -> batch.complete(replies, failure)));
