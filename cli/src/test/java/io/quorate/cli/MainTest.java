@@ -17,7 +17,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
@@ -181,19 +180,6 @@ class MainTest {
         CliResult.of("kv", "put", "--concrn", "2", "k", "v")
             .err()
             .contains("did you mean '--concern'?"));
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "up --nodes many, is not an integer",
-    "up --nodes 99999999999, --nodes must be from 1 to 31; found 99999999999",
-    "up --nodes -99999999999, --nodes must be from 1 to 31; found -99999999999",
-    "kv put k v --if-version 99999999999999999999, from 0 to 9223372036854775807",
-  })
-  void invalidNumberErrorsIncludeTheBounds(String line, String message) {
-    var result = CliResult.of(line.split(" ", -1));
-    assertEquals(ExitCode.USAGE, result.code(), result::toString);
-    assertTrue(result.err().contains(message), result::toString);
   }
 
   @Test

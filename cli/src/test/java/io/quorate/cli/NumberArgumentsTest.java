@@ -65,8 +65,12 @@ class NumberArgumentsTest {
     "kv get k --timeout 99999999999999s, --timeout must be from 1ms to 1d; found 99999999999999s",
     "lease grant 32d, TTL must be from 1s to 31d; found 32d",
     "kv scan a --limit 4294967297, --limit must be from 1 to 2147483647; found 4294967297",
+    "up --nodes many, is not an integer",
+    "up --nodes 99999999999, --nodes must be from 1 to 31; found 99999999999",
+    "up --nodes -99999999999, --nodes must be from 1 to 31; found -99999999999",
+    "kv put k v --if-version 99999999999999999999, from 0 to 9223372036854775807",
   })
-  void aNumberThatIsOutOfRangeIsAUsageError(String line, String message) {
+  void anInvalidNumberIsAUsageError(String line, String message) {
     var result = CliResult.of(line.split(" ", -1));
     assertEquals(ExitCode.USAGE, result.code(), result::toString);
     assertTrue(result.err().contains(message), result::toString);
