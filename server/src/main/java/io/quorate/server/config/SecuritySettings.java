@@ -91,7 +91,7 @@ public final class SecuritySettings {
           "tls.client_cert_auth",
           SettingTypes.BOOLEAN,
           false,
-          "Whether the gRPC and HTTP ports refuse every connection without a trusted client"
+          "Whether the gRPC, HTTP and etcd ports refuse every connection without a trusted client"
               + " certificate, including those of health probes and of clients with a token."
               + " Requires tls.mode: require.");
 

@@ -109,7 +109,7 @@ public final class TransportSecurity {
     return config == null ? TlsMode.DISABLED : config.get(SecuritySettings.TLS_MODE);
   }
 
-  /** Returns whether the gRPC and HTTP ports refuse a handshake without a client certificate. */
+  /** Returns whether the ports for clients refuse a handshake without a client certificate. */
   public boolean requiresClientCertificate() {
     return config != null && config.get(SecuritySettings.TLS_CLIENT_CERT_AUTH);
   }
