@@ -179,17 +179,26 @@ class FailoverTest {
   }
 
   @Test
-  void aLongReadLeavesAFrozenLeaderOnceItIsReplaced() {
+  @Tag("integration") // slow
+  void aLongReadStaysOnANodeThatAnswersPingsAndLeavesAFrozenOne() {
     var node = cluster.node(1);
-    node.freeze();
-    var before = node.received().size();
+    cluster.script((receiver, request) ->
+        request.getRead().hasCountDocuments() ? Reaction.IGNORE : Reaction.SERVE);
     var collection = client.collection("c").withTimeout(Duration.ofMinutes(10));
     var unused = collection.async().count(Filter.all());
-    await().until(() -> node.received().size() > before);
-    cluster.elect(cluster.node(2));
-    await()
-        .until(() ->
-            cluster.node(2).received().stream().anyMatch(it -> it.getRead().hasCountDocuments()));
+    await().until(() -> counts(1) == 1);
+    var pings = node.pings.get();
+    await().until(() -> node.pings.get() >= pings + 2);
+    assertEquals(1, counts(1) + counts(2) + counts(3));
+
+    node.freeze();
+    await().until(() -> counts(2) + counts(3) == 1);
+  }
+
+  private long counts(int node) {
+    return cluster.node(node).received().stream()
+        .filter(request -> request.getRead().hasCountDocuments())
+        .count();
   }
 
   @Test

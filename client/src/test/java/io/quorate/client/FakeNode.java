@@ -76,6 +76,7 @@ final class FakeNode {
   private volatile int largestFrame;
   private volatile @Nullable SslContext tls;
   final CompletableFuture<StreamObserver<LeaderChange>> pendingTransfer = new CompletableFuture<>();
+  final AtomicInteger pings = new AtomicInteger();
   final AtomicInteger lockRequests = new AtomicInteger();
   private final List<String> callers = new CopyOnWriteArrayList<>();
   private final List<Integer> frames = new CopyOnWriteArrayList<>();
@@ -351,6 +352,7 @@ final class FakeNode {
 
   private void handle(Request request, StreamObserver<ServerFrame> stream) {
     if (isPing(request)) {
+      pings.incrementAndGet();
       if (!pingGate.isDone()) {
         send(stream, topology());
       }

@@ -48,6 +48,11 @@ final class CallDispatcher implements Connection.Events {
 
   private static final long SHORT_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
+  private static final long PROBE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** Allows for a pause of the node, because a long call that moves loses its progress. */
+  private static final int MAX_SILENT_INTERVALS = 3;
+
   private static final Error MISMATCHED_RESPONSE =
       Error.newBuilder()
           .setCode(ErrorCode.INTERNAL)
@@ -74,6 +79,9 @@ final class CallDispatcher implements Connection.Events {
   private final Runnable onNewEpoch;
   private final Set<Call> outstanding = new LinkedHashSet<>();
   private final Set<Call> waiting = new LinkedHashSet<>();
+
+  /** The connections for which a probe is scheduled. */
+  private final Set<Connection> probed = new LinkedHashSet<>();
 
   /**
    * The scopes of the outstanding normal writes, and the actions of the releases that wait behind
@@ -315,6 +323,40 @@ final class CallDispatcher implements Connection.Events {
     }
     connection.send(attempt);
     scheduleCheck(call);
+    if (needsProbes(call) && probed.add(connection)) {
+      scheduleProbe(connection, 0);
+    }
+  }
+
+  /**
+   * Returns whether the call could move to another node, but becomes overdue too late to reveal
+   * that its node has failed.
+   */
+  private static boolean needsProbes(Call call) {
+    return call.isLongRunning() && !(call.request instanceof Request.Page);
+  }
+
+  /** Pings a silent node for as long as it has such a call, and suspects it if it stays silent. */
+  private void scheduleProbe(Connection connection, int silentIntervals) {
+    var since = System.nanoTime();
+    loop.scheduleTimeout(
+        () -> {
+          if (outstanding.stream()
+              .filter(CallDispatcher::needsProbes)
+              .flatMap(call -> call.pendingAttempts.stream())
+              .noneMatch(attempt -> attempt.connection == connection)) {
+            probed.remove(connection);
+            return;
+          }
+          var silent = connection.lastReceivedNanos() - since < 0 ? silentIntervals + 1 : 0;
+          if (silent >= MAX_SILENT_INTERVALS) {
+            members.suspect(connection.node());
+          } else if (silent > 0) {
+            connection.ping();
+          }
+          scheduleProbe(connection, silent);
+        },
+        PROBE_INTERVAL_NANOS);
   }
 
   private void park(Call call, long delay, boolean wakeable) {
@@ -443,12 +485,7 @@ final class CallDispatcher implements Connection.Events {
   @Override
   public void onTopology(Connection connection, Topology topology) {
     lostWrites.onTerm(topology.getTerm());
-    var formerLeader = members.leader();
     if (members.update(connection, topology)) {
-      if (formerLeader != null && formerLeader != members.leader() && hasLongCall(formerLeader)) {
-        // Such a call is not overdue for a long time, so nothing else would check this node.
-        members.suspect(formerLeader);
-      }
       wakeAll();
     }
     if (connection.epoch() > epoch) {
@@ -457,13 +494,6 @@ final class CallDispatcher implements Connection.Events {
       }
       epoch = connection.epoch();
     }
-  }
-
-  private boolean hasLongCall(Endpoint node) {
-    return outstanding.stream()
-        .filter(Call::isLongRunning)
-        .flatMap(call -> call.pendingAttempts.stream())
-        .anyMatch(attempt -> attempt.connection.node() == node);
   }
 
   @Override
