@@ -160,9 +160,9 @@ class CheckpointTest {
 
       var state = new StateDirectory(directory.resolve("target"));
       var error = assertThrows(CorruptStateException.class, () -> state.install(checkpoint));
-      assertTrue(error.getMessage().contains(sst), error::toString);
+      assertTrue(error.toString().contains(sst), error::toString);
       error = assertThrows(CorruptStateException.class, () -> state.installCopy(checkpoint));
-      assertTrue(error.getMessage().contains(sst), error::toString);
+      assertTrue(error.toString().contains(sst), error::toString);
       Files.delete(file);
       assertThrows(CorruptStateException.class, () -> state.install(checkpoint));
       try (Engine engine = Engine.open(directory.resolve("target"), StoreOptions.SMALL)) {
@@ -215,10 +215,10 @@ class CheckpointTest {
     String name = largest.getFileName().toString();
     try (Engine engine = Engine.open(directory.resolve("state"), StoreOptions.SMALL)) {
       var found = assertThrows(CorruptStateException.class, engine::verifyChecksums);
-      assertTrue(found.getMessage().contains(name), found::toString);
+      assertTrue(found.toString().contains(name), found::toString);
       try (StateView view = engine.view()) {
         var read = assertThrows(CorruptStateException.class, view::scrub);
-        assertTrue(read.getMessage().contains(name), read::toString);
+        assertTrue(read.toString().contains(name), read::toString);
       }
     }
   }
