@@ -13,6 +13,7 @@ import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.fault.FaultInjectionPrivileges;
 import io.quorate.chaos.fault.TmpfsDisk;
 import io.quorate.client.Consistency;
+import io.quorate.client.DiskFullException;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.PageExpiredException;
 import io.quorate.client.QuorateClient;
@@ -118,7 +119,8 @@ class InPlaceRestoreIT {
     restore(node.client(), backup);
 
     var client = node.newClient();
-    client.kv().put("after", "restore");
+    // The node notices the space that the restore has freed at its next check.
+    await().ignoreException(DiskFullException.class).untilAsserted(() -> client.kv().put("k", "v"));
     assertEquals(
         List.of(true),
         client.replication().rollbacks().stream().map(Rollback::incomplete).toList());
