@@ -36,6 +36,7 @@ import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.DurableFiles;
+import io.quorate.store.RocksLibrary;
 import io.quorate.store.StateDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -105,6 +106,8 @@ class InPlaceRestoreIT {
         clusters.create(
             builder().nodes(1).set("disk.min_free_bytes", "16MiB").set("disk.ballast_bytes", "0"));
     var node = cluster.node("n1");
+    // A library that is loaded from the disk would keep it from being unmounted.
+    var _ = RocksLibrary.loadFrom(cluster.directory().resolve("native"));
     var disk = TmpfsDisk.mount(node.data(), 256);
     cluster.onClose(disk::close);
     cluster.start("n1");
