@@ -90,7 +90,7 @@
     <protoc.version>4.33.5</protoc.version>
     <grpc.generator.version>1.80.0</grpc.generator.version>
     <jetcd.version>0.8.7</jetcd.version>
-    <ratis.version>3.3.0</ratis.version>
+    <ratis.version>3.3.1</ratis.version>
     <jackson.version>2.23.1</jackson.version>
     <jmh.version>1.37</jmh.version>
     <errorprone.version>2.54.0</errorprone.version>

@@ -259,7 +259,7 @@ class AddedMemberIT {
 
   /**
    * Ratis does not invalidate its cache of the followers' progress when it restarts an appender. In
-   * 3.3.0, this is harmless only because the cache is never used while the leader is a voter.
+   * 3.3.1, this is harmless only because the cache is never used while the leader is a voter.
    */
   @Test
   void aVoterCountsTowardCommitsAfterItsAppenderRestarts() throws Exception {

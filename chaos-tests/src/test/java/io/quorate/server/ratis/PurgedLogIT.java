@@ -84,6 +84,19 @@ class PurgedLogIT {
     member.awaitCaughtUpWith(leader);
   }
 
+  /** Ratis assumes a snapshot at index 0 for a member that has not reported one. */
+  @Test
+  void leaderDoesNotRelyOnItsRecordOfTheMembersSnapshot() throws Exception {
+    long last = fenceAndStartANewTerm();
+    purge(last);
+    leader.appender().getFollower().setSnapshotIndex(last);
+
+    assertTrue(leader.appender().shouldInstallSnapshot(true));
+
+    leader.group().unfence();
+    member.awaitCaughtUpWith(leader);
+  }
+
   @Test
   void noticesAreNoMoreFrequentThanHeartbeats() throws Exception {
     purge(fenceAndStartANewTerm());

@@ -12,6 +12,7 @@ import io.quorate.server.node.NodeGroups;
 import io.quorate.server.node.group.RatisGroups;
 import io.quorate.server.raft.CommittedEntry;
 import io.quorate.server.raft.PeerAddress;
+import io.quorate.server.ratis.workaround.PrivateField;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -20,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.raftlog.segmented.LogBarrier;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -97,6 +99,15 @@ record RaftMember(String name, RatisGroup group) {
   void awaitCaughtUpWith(RaftMember leader) {
     long index = leader.lastIndex();
     await().until(() -> appliedIndex() >= index);
+  }
+
+  /** Returns this leader's only appender. */
+  LogAppender appender() throws ReflectiveOperationException {
+    Object role = PrivateField.ROLE.get(division());
+    var getter = role.getClass().getSuperclass().getDeclaredMethod("getLeaderStateNonNull");
+    getter.setAccessible(true);
+    return (LogAppender)
+        ((Iterable<?>) PrivateField.APPENDERS.get(getter.invoke(role))).iterator().next();
   }
 
   /** Makes this leader's only appender fail, and blocks until Ratis has replaced it. */

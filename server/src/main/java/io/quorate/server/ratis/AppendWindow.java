@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the requests with entries that are in flight to one follower, until they are answered or
- * their stream ends. Ratis 3.3.0 forgets them after a timeout or any rejection, and sends their
+ * their stream ends. Ratis 3.3.1 forgets them after a timeout or any rejection, and sends their
  * entries again while the stream is still delivering them (docs/development/design/write-path.md).
  *
  * <p>The window only decides when to send, and has no part in acknowledging entries. Thread-safe.

@@ -345,9 +345,10 @@ final class LocalRaftMember implements RaftMemberLifecycle {
   private CompletableFuture<RaftClientReply> requestStart() {
     logFailure = null;
     applyFailure = null;
-    // The members in the request are replaced as soon as the log is open; see LogConfiguration.
     boolean isNew = lastKnown.peers().isEmpty() && Files.notExists(directory().root());
-    return host.open(requests.addGroup(spec.voters(), spec.learners()), isNew);
+    // LogConfiguration sets the members as soon as the log is open. Ratis 3.3.1 would write members
+    // in the request to a file, and refuse to start once that is empty or names other members.
+    return host.open(requests.addGroup(List.of(), List.of()), isNew);
   }
 
   /**

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * {@link RaftMemberSupervisor} stops the member, installs the snapshot and starts the member again,
  * so that a full sync ends in the same way as one that a crash interrupts. Thread-safe.
  *
- * <p>Ratis 3.3.0 only rejects entries in the meantime. Its own installation would keep a log that
+ * <p>Ratis 3.3.1 only rejects entries in the meantime. Its own installation would keep a log that
  * conflicts with the snapshot, and would answer vote requests after it has purged the log but
  * before it has loaded the snapshot.
  *

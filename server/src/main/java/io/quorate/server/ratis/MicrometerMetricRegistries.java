@@ -38,7 +38,7 @@ public final class MicrometerMetricRegistries extends MetricRegistries {
 
   /**
    * Removes a metric registry, unless it holds the server metrics of a Raft member that is still
-   * running. Ratis 3.3.0 removes that registry when the member loses leadership, but keeps using
+   * running. Ratis 3.3.1 removes that registry when the member loses leadership, but keeps using
    * it. To tell this from a real shutdown, this method checks the member's election metrics, which
    * Ratis removes first when it shuts down.
    */

@@ -102,7 +102,7 @@ public final class QuorateRpcType implements RpcType {
 
     /**
      * Makes replication to an existing member start near the end of the leader's log, as it does
-     * after an election. When Ratis 3.3.0 restarts a failed appender, it starts at index 0. If that
+     * after an election. When Ratis 3.3.1 restarts a failed appender, it starts at index 0. If that
      * entry has been purged, the member would be told to fetch a snapshot that it does not need.
      */
     private static void resumeAtLastEntry(RaftServer.Division division, FollowerInfo follower) {
@@ -313,7 +313,7 @@ public final class QuorateRpcType implements RpcType {
 
     /**
      * Returns whether the follower acknowledged entries beyond this request while the request was
-     * being read from the log. Ratis 3.3.0 advances the follower's next index without the
+     * being read from the log. Ratis 3.3.1 advances the follower's next index without the
      * appender's lock, and the appender would fail if it then sent the older entries.
      */
     private boolean isAlreadyAcknowledged(AppendEntriesRequestProto request) {
@@ -413,6 +413,21 @@ public final class QuorateRpcType implements RpcType {
      */
     private long highWatermarkIndex() {
       return highWatermark.applyAsLong(getRaftLog().getLastCommittedIndex());
+    }
+
+    /**
+     * Requires a snapshot whenever the entry before the follower's next one is unknown. Ratis 3.3.1
+     * appends without comparing that entry if the follower has a snapshot there, and assumes one at
+     * index 0 for a follower that has reported none.
+     */
+    @Override
+    public boolean shouldInstallSnapshot(boolean hasSnapshot) {
+      long next = getFollower().getNextIndex();
+      return super.shouldInstallSnapshot(hasSnapshot)
+          || (next > RaftLog.LEAST_VALID_LOG_INDEX
+              && next == getFollower().getSnapshotIndex() + 1
+              && next < getRaftLog().getNextIndex()
+              && getPrevious(next) == null);
     }
 
     /**

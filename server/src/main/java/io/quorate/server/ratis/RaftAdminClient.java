@@ -73,7 +73,7 @@ final class RaftAdminClient {
   }
 
   /**
-   * Repeats a transfer that times out early, unless there has been an election. Ratis 3.3.0 does
+   * Repeats a transfer that times out early, unless there has been an election. Ratis 3.3.1 does
    * not cancel the timer of a completed transfer, which then aborts this node's next one.
    */
   private CompletableFuture<Void> transfer(String target, Deadline deadline, int attempts) {

@@ -39,7 +39,7 @@ final class RaftAdminRequestFactory {
   /**
    * Returns a request that changes the configuration only if it still equals {@code current}.
    *
-   * <p>A new leader in Ratis 3.3.0 leaves a joint configuration even if it is uncommitted. This is
+   * <p>A new leader in Ratis 3.3.1 leaves a joint configuration even if it is uncommitted. This is
    * safe only if every majority of the old voters overlaps every majority of the new ones (Raft
    * dissertation, sections 4.1 and 4.3).
    *

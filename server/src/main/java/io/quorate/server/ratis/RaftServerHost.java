@@ -10,7 +10,6 @@ import io.quorate.server.config.NodeConfig;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.ratis.workaround.FastEventLoopShutdown;
-import io.quorate.server.ratis.workaround.FastLogWriterShutdown;
 import io.quorate.server.ratis.workaround.RaftRecipientInterceptor;
 import io.quorate.server.ratis.workaround.TcpUserTimeout;
 import io.quorate.server.security.PeerVerifier;
@@ -280,11 +279,6 @@ public final class RaftServerHost implements AutoCloseable {
    */
   CompletableFuture<RaftClientReply> close(GroupManagementRequest remove) {
     open.remove(remove.getRaftGroupId());
-    try {
-      FastLogWriterShutdown.interruptOnClose(server.getDivision(remove.getRaftGroupId()));
-    } catch (IOException e) {
-      // The Raft group is not open. Ignore that here, because the remove request below reports it.
-    }
     return CompletableFuture.completedFuture(remove)
         .thenComposeAsync(
             server::groupManagementAsync,

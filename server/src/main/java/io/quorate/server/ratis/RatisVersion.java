@@ -12,7 +12,7 @@ import java.util.Properties;
  */
 public final class RatisVersion {
   /** Not taken from the POM, so that an upgrade requires the steps in ratis-workarounds.md. */
-  private static final String TESTED = "3.3.0";
+  private static final String TESTED = "3.3.1";
 
   /** An application that embeds a node can override the version of each module separately. */
   private static final List<String> MODULES =

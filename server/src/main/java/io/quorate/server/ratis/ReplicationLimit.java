@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * configuration is final and committed, such a member receives only entries that a majority of the
  * new voters has stored.
  *
- * <p>Contrary to section 4.2.2 of the Raft dissertation, Ratis 3.3.0 does not let a voter campaign
+ * <p>Contrary to section 4.2.2 of the Raft dissertation, Ratis 3.3.1 does not let a voter campaign
  * once it has the entry that removes or demotes it. If it had the longest log, it would also deny
  * the vote that the others need. See "Joining and leaving" in {@code
  * docs/development/design/membership.md}.

@@ -4,7 +4,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Replaces the Ratis 3.3.0 class of the same name, which loses a signal that arrives after a thread
+ * Replaces the Ratis 3.3.1 class of the same name, which loses a signal that arrives after a thread
  * has checked for work but before it waits (docs/development/design/ratis-workarounds.md). This
  * version retains the signal until the next wait. It supports one waiting thread, which is all that
  * Ratis needs.

@@ -97,6 +97,13 @@ class FailedStartTest {
     assertNotEquals(Role.NONE, replicator.leadership().role());
   }
 
+  /** A full disk or a power cut would leave the file empty, which prevents all later starts. */
+  @Test
+  void writesNoBootstrapConfiguration() throws IOException {
+    division.start();
+    assertTrue(Files.notExists(log.resolve("raft-meta.bootstrap")));
+  }
+
   private static void move(Path from, Path to) {
     try {
       Files.move(from, to);

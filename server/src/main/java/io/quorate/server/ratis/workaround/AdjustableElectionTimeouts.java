@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * starts an election, and how long a leader waits for its majority. They do not affect how long a
  * follower considers a leader valid after hearing from it, which leader leases depend on.
  *
- * <p>In Ratis 3.3.0 the timeouts are fixed while a Raft member runs, so on an overloaded machine
+ * <p>In Ratis 3.3.1 the timeouts are fixed while a Raft member runs, so on an overloaded machine
  * every leader is deposed by the next election (docs/development/design/membership.md). Tested by
  * {@code AdjustableElectionTimeoutsTest}. This class can be removed when Ratis rereads {@code
  * raft.server.rpc.timeout} for each election.

@@ -23,14 +23,14 @@ import org.slf4j.Logger;
 
 /**
  * Ensures that a follower acknowledges only entries that are in its log and fsynced, and only while
- * it is still in the request's term. Ratis 3.3.0 also acknowledges other entries, which can lose an
+ * it is still in the request's term. Ratis 3.3.1 also acknowledges other entries, which can lose an
  * acknowledged write. Thread-safe.
  *
  * <p>Tested by {@code DurableAppendInterceptorTest}, {@code OverlappingAppendsTest} and {@code
  * AcknowledgedAppendsIT}.
  */
 /*
- * Ratis 3.3.0 sends false acknowledgments in three cases (docs/development/design/ratis-workarounds.md).
+ * Ratis 3.3.1 sends false acknowledgments in three cases (docs/development/design/ratis-workarounds.md).
  *
  * First, an append that starts at the same index as an in-flight append is treated as a duplicate,
  * regardless of its length (NavigableIndices.alreadyExists), so entries are acknowledged that were

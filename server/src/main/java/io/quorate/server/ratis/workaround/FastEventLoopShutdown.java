@@ -7,7 +7,7 @@ import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
 
 /**
- * Speeds up the shutdown of Ratis' Netty event loops when a server closes. Ratis 3.3.0 waits until
+ * Speeds up the shutdown of Ratis' Netty event loops when a server closes. Ratis 3.3.1 waits until
  * they have been idle for two seconds, although it has already closed everything that uses them.
  * Tested by {@code SingleVoterIT}. This class can be removed when Ratis uses a shorter quiet
  * period.

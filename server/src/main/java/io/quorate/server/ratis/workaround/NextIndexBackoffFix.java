@@ -10,7 +10,7 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 
 /**
  * Speeds up recovery from a log mismatch by having the follower ask the leader to resend everything
- * after the follower's commit index. In Ratis 3.3.0, each rejection moves the leader's next index
+ * after the follower's commit index. In Ratis 3.3.1, each rejection moves the leader's next index
  * back by only one entry, even into the range that the follower's snapshot covers. The leader
  * pauses after each rejection, so it would walk back through the log at ten entries per second
  * while the follower receives nothing.

@@ -34,7 +34,7 @@ public enum PrivateField {
       "server.raftlog.segmented.SegmentedRaftLog", "fileLogWorker", "SegmentedRaftLogWorker"),
   WRITER_QUEUE(
       "server.raftlog.segmented.SegmentedRaftLogWorker", "queue", "DataBlockingQueue<Task>"),
-  WRITER_RUNNING("server.raftlog.segmented.SegmentedRaftLogWorker", "running", "boolean"),
+  WRITER_WAKE_UP("server.raftlog.segmented.SegmentedRaftLogWorker", "WAKE_UP_TASK", "Task"),
   WRITER_COMMIT_EVENT(
       "server.raftlog.segmented.SegmentedRaftLogWorker", "submitUpdateCommitEvent", "Runnable"),
   FINALIZED_START_INDEX(
@@ -89,7 +89,12 @@ public enum PrivateField {
     return Objects.requireNonNull(find(instance));
   }
 
-  public @Nullable Object find(Object instance) {
+  /** Returns the value of a static field that is never null. */
+  public Object getStatic() {
+    return Objects.requireNonNull(find(null));
+  }
+
+  public @Nullable Object find(@Nullable Object instance) {
     try {
       return field().get(instance);
     } catch (IllegalAccessException e) {

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>Calls to Ratis' client and admin services, which share the port. They would let any caller
  *       change the membership or write without a session.
- *   <li>Requests addressed to another peer ID. Ratis 3.3.0 checks only the group, so a wiped voter
+ *   <li>Requests addressed to another peer ID. Ratis 3.3.1 checks only the group, so a wiped voter
  *       that returns with a new ID at its old address would accept appends and vote requests for
  *       the old ID and be counted as that voter. A wiped node must never vote under its old
  *       identity.

@@ -7,7 +7,7 @@ import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollSocketChannelConf
 
 /**
  * Sets {@code TCP_USER_TIMEOUT} on Ratis' outgoing connections, so that a connection whose packets
- * are being dropped closes quickly. Ratis 3.3.0 has no such setting and keeps the connection for
+ * are being dropped closes quickly. Ratis 3.3.1 has no such setting and keeps the connection for
  * about 15 minutes, during which two followers cannot elect a leader
  * (docs/development/design/membership.md). Tested by {@code SilentConnectionsIT}. This class can be
  * removed when Ratis makes its channels to other servers configurable.

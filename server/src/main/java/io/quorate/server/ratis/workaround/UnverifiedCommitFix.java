@@ -10,7 +10,7 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 
 /**
  * Keeps a follower from committing an entry that it has not compared with the leader's. If an
- * AppendEntries request names no previous entry, Ratis 3.3.0 takes the previous index to be 0
+ * AppendEntries request names no previous entry, Ratis 3.3.1 takes the previous index to be 0
  * instead of -1, so even a heartbeat commits the follower's entry 0. If that entry is from a leader
  * whose term ended early, the follower then refuses to replace it, and never catches up.
  *

@@ -1,5 +1,5 @@
 /**
- * Workarounds for defects and limitations of Ratis 3.3.0. Those that need package-private access
+ * Workarounds for defects and limitations of Ratis 3.3.1. Those that need package-private access
  * are in Ratis' own packages, and {@link io.quorate.server.ratis.workaround.PrivateField} lists the
  * private fields that they use.
  *

@@ -32,7 +32,7 @@ import org.apache.ratis.util.PeerProxyMap;
 import org.apache.ratis.util.function.CheckedFunction;
 
 /**
- * Manages Ratis' connections to the other nodes, and allows a peer's address to change. Ratis 3.3.0
+ * Manages Ratis' connections to the other nodes, and allows a peer's address to change. Ratis 3.3.1
  * uses the first address that it sees for the lifetime of the server
  * (docs/development/design/membership.md). Tested by {@code MovedNodesIT}. This class is in Ratis'
  * package because the connections are not public. Thread-safe.
@@ -180,7 +180,7 @@ public final class PeerConnections {
   }
 
   /**
-   * Closes all connections. Call before closing the server: a Ratis 3.3.0 log appender whose call
+   * Closes all connections. Call before closing the server: a Ratis 3.3.1 log appender whose call
    * was rejected never closes one of its two streams, and each such stream would delay the shutdown
    * of its connection by 3 s (RATIS-2426). Tested by {@code PromotionProtocolIT}.
    */

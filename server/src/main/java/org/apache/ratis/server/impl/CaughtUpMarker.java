@@ -7,7 +7,7 @@ import org.apache.ratis.server.leader.LeaderState;
 
 /**
  * Tells the Ratis leader that a member has caught up, so that membership changes no longer wait for
- * that member. Ratis 3.3.0 sets this flag only for new voters. Every later membership change would
+ * that member. Ratis 3.3.1 sets this flag only for new voters. Every later membership change would
  * therefore wait for learners, for voters promoted from learners, and for members whose replication
  * thread was restarted (docs/development/design/membership.md).
  *

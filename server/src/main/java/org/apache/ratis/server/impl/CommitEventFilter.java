@@ -7,7 +7,7 @@ import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.raftlog.RaftLog;
 
 /**
- * Wakes the leader's event thread only if the commit index may be able to advance. Ratis 3.3.0
+ * Wakes the leader's event thread only if the commit index may be able to advance. Ratis 3.3.1
  * wakes it after the leader's fsync and after each follower's acknowledgment, although only one of
  * these events commits the entry.
  *

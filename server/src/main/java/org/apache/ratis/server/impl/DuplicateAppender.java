@@ -6,7 +6,7 @@ import org.apache.ratis.server.leader.LeaderState;
 
 /**
  * Lets a leader start while a member is being promoted or demoted. The joint configuration lists
- * that member as both a voter and a learner, so Ratis 3.3.0 creates two appenders for it and fails
+ * that member as both a voter and a learner, so Ratis 3.3.1 creates two appenders for it and fails
  * an assertion. The winner of the election would then have the leader's role, but never send a
  * request.
  *

@@ -15,7 +15,7 @@ import org.apache.ratis.util.MemoizedCheckedSupplier;
 import org.apache.ratis.util.MemoizedSupplier;
 
 /**
- * Adds the fsyncs that Ratis 3.3.0 omits for its log and metadata
+ * Adds the fsyncs that Ratis 3.3.1 omits for its log and metadata
  * (docs/development/design/storage.md). This class is in Ratis' package because the server state is
  * not public. Tested by {@code FollowerMismatchTest} and {@code PowerCutIT}.
  */

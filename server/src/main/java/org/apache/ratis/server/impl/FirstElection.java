@@ -4,7 +4,7 @@ import org.apache.ratis.server.RaftServer;
 
 /**
  * Ends the use of the separate election timeouts that apply from a Raft member's start until it
- * first knows a leader. This class is in Ratis' package because Ratis 3.3.0 has no public method
+ * first knows a leader. This class is in Ratis' package because Ratis 3.3.1 has no public method
  * for that.
  */
 public final class FirstElection {

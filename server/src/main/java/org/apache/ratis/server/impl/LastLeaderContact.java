@@ -6,7 +6,7 @@ import org.apache.ratis.server.RaftServer;
 
 /**
  * Reads the time since a follower's last contact with the leader. This class is in Ratis' package
- * because Ratis 3.3.0 exposes the value only inside a protobuf message, which is more expensive to
+ * because Ratis 3.3.1 exposes the value only inside a protobuf message, which is more expensive to
  * build than everything else that is polled on the same timer.
  */
 public final class LastLeaderContact {

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * the log, committed or not, and otherwise the state's (Raft dissertation, sections 4.1 and 5.1).
  * If there is none, or if it precedes the current epoch, the epoch's initial members apply.
  *
- * <p>This class replaces the bookkeeping of Ratis 3.3.0, which forgets the configurations in a
+ * <p>This class replaces the bookkeeping of Ratis 3.3.1, which forgets the configurations in a
  * request that truncates the log, and those that follow a repeated request. It is in Ratis' package
  * because the overridden methods are not public. Any thread may read the configuration, and all
  * changes are made under the member's lock.

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Prevents a deadlock when a learner is promoted to a voter. In {@code
- * ServerState.updateConfiguration}, Ratis 3.3.0 waits for the election timer thread to exit while
+ * ServerState.updateConfiguration}, Ratis 3.3.1 waits for the election timer thread to exit while
  * holding a lock that this thread may need. The member then accepts no entries and grants no votes
  * until its process is killed. This interceptor stops the thread before a configuration entry
  * reaches Ratis. It is in Ratis' package because the thread is not publicly accessible.

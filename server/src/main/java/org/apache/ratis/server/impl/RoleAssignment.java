@@ -9,7 +9,7 @@ import org.apache.ratis.server.RaftServer;
 /**
  * Assigns Raft roles directly, without an election, when a node is promoted to primary. By then the
  * members have agreed outside Raft that this node will be the only voter. This class is in Ratis'
- * package because in Ratis 3.3.0 only a leader can change the membership, and the in-memory role
+ * package because in Ratis 3.3.1 only a leader can change the membership, and the in-memory role
  * changes only on a restart. Tested by {@code PromotionProtocolIT}.
  */
 public final class RoleAssignment {

@@ -7,7 +7,7 @@ import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.util.MemoizedSupplier;
 
 /**
- * Keeps a follower's unapplied entries off the heap. Ratis 3.3.0 creates a transaction context for
+ * Keeps a follower's unapplied entries off the heap. Ratis 3.3.1 creates a transaction context for
  * each appended entry, and holds both until the entry is applied, regardless of the log cache's
  * limits. A follower that appends faster than it applies then runs out of memory. Quorate stores
  * nothing in these contexts, so this class discards them, and Ratis creates another one when it

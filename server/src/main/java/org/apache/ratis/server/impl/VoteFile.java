@@ -7,7 +7,7 @@ import org.apache.ratis.server.util.ServerStringUtils;
 
 /**
  * Detects and repairs the effects of a failed write to the file that stores a member's term and
- * vote. After such a failure, Ratis 3.3.0 keeps a term that exists only in memory, and the member
+ * vote. After such a failure, Ratis 3.3.1 keeps a term that exists only in memory, and the member
  * remains a candidate permanently although its election has been aborted. This class is in Ratis'
  * package because neither condition is publicly visible.
  *

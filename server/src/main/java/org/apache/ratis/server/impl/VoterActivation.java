@@ -15,7 +15,7 @@ import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a member a follower when an election needs it. In Ratis 3.3.0, a promoted learner neither
+ * Makes a member a follower when an election needs it. In Ratis 3.3.1, a promoted learner neither
  * votes nor campaigns until it has the final configuration, and a member that starts under a joint
  * configuration waits for a leader unless both sides list it. If the leader fails at that point,
  * the other voters count on a member that cannot answer.

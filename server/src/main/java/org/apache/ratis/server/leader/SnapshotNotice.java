@@ -7,7 +7,7 @@ import org.apache.ratis.server.protocol.TermIndex;
 
 /**
  * Builds the InstallSnapshot notification that a leader sends to a member that needs a snapshot.
- * Ratis 3.3.0 builds this request under the server lock and reads the term only then, which causes
+ * Ratis 3.3.1 builds this request under the server lock and reads the term only then, which causes
  * two problems. First, a leader that is deposed while waiting for the lock sends the request with
  * the new term, and a learner then follows the wrong leader until the next election. Second, a
  * leader that steps down holds the lock while it waits five seconds for the replication thread,

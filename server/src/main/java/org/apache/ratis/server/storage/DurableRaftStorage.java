@@ -9,7 +9,7 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.util.SizeInBytes;
 
 /**
- * Keeps Ratis 3.3.0 from writing {@code raft-meta} and {@code raft-meta.conf}. Ratis replaces these
+ * Keeps Ratis 3.3.1 from writing {@code raft-meta} and {@code raft-meta.conf}. Ratis replaces these
  * files by a rename that it never makes durable, and renames even after a failed write, so that a
  * full disk leaves them empty. This class is in Ratis' package because the constructor of its
  * superclass is not public. Thread-safe.

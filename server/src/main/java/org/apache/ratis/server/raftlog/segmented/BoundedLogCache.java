@@ -9,7 +9,7 @@ import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogCache.LogSegmen
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces the limit on the number of cached log segments. Ratis 3.3.0 evicts at most one segment
+ * Enforces the limit on the number of cached log segments. Ratis 3.3.1 evicts at most one segment
  * with unapplied or unreplicated entries per run of its eviction thread. If several segments fill
  * up between two runs, the cache grows with the backlog.
  *

@@ -18,11 +18,14 @@ import org.apache.ratis.util.TimeDuration;
 
 /**
  * The task queue of the log writer, which makes every change to the log directory durable before
- * the next task runs. Ratis 3.3.0 creates, renames, truncates and deletes segments without an
+ * the next task runs. Ratis 3.3.1 creates, renames, truncates and deletes segments without an
  * fsync. This class is in Ratis' package because the tasks are not public. Only the writer thread
  * polls the queue.
  */
 public final class DurableLogQueue extends DataBlockingQueue<Task> {
+  /** The task that stops the writer, which recognizes it by its identity. */
+  private static final Object WAKE_UP = PrivateField.WRITER_WAKE_UP.getStatic();
+
   /**
    * Ratis' original queue. Tasks are still stored in it, because a Ratis metric and the writer
    * thread's first poll hold references to it.
@@ -60,7 +63,9 @@ public final class DurableLogQueue extends DataBlockingQueue<Task> {
   @Override
   public Task poll(TimeDuration timeout) throws InterruptedException {
     Task task = queue.poll(timeout);
-    return task == null || (!failed && isAppend(task)) ? task : new DurableTask(task);
+    return task == null || task.equals(WAKE_UP) || (!failed && isAppend(task))
+        ? task
+        : new DurableTask(task);
   }
 
   @Override

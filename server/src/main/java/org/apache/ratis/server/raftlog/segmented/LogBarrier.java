@@ -6,7 +6,7 @@ import org.apache.ratis.util.DataQueue;
 
 /**
  * A log writer task that writes nothing and runs a callback once all previously queued tasks have
- * completed. This class is in Ratis' package because the task class is not public in Ratis 3.3.0.
+ * completed. This class is in Ratis' package because the task class is not public in Ratis 3.3.1.
  */
 public final class LogBarrier extends SegmentedRaftLog.Task {
   private final Runnable onReached;

@@ -4,7 +4,7 @@ import java.util.OptionalLong;
 import org.apache.ratis.server.raftlog.RaftLog;
 
 /**
- * Computes the size of part of the Raft log. This class is in Ratis' package because Ratis 3.3.0
+ * Computes the size of part of the Raft log. This class is in Ratis' package because Ratis 3.3.1
  * does not expose the file offsets of entries.
  */
 public final class LogBytes {
