@@ -246,23 +246,23 @@
         <artifactId>rocksdbjni</artifactId>
         <version>11.14.0</version>
       </dependency>
-      <!-- Vector and full-text indexes. All three modules need the same version, and lucene-analysis-icu 10.6.1 is not published. -->
+      <!-- Vector and full-text indexes. All three modules need the same version. -->
       <dependency>
         <groupId>org.apache.lucene</groupId>
         <artifactId>lucene-core</artifactId>
-        <version>10.6.0</version>
+        <version>10.6.1</version>
       </dependency>
       <!-- Word splitting, stemming and stop words. Read docs/development/design/documents.md before upgrading. -->
       <dependency>
         <groupId>org.apache.lucene</groupId>
         <artifactId>lucene-analysis-common</artifactId>
-        <version>10.6.0</version>
+        <version>10.6.1</version>
       </dependency>
       <!-- Unicode segmentation and folding for the text analyzer. Read docs/development/design/documents.md before upgrading. -->
       <dependency>
         <groupId>org.apache.lucene</groupId>
         <artifactId>lucene-analysis-icu</artifactId>
-        <version>10.6.0</version>
+        <version>10.6.1</version>
       </dependency>
       <dependency>
         <groupId>com.fasterxml.jackson.dataformat</groupId>
