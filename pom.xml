@@ -6,7 +6,7 @@
 
   <groupId>io.quorate</groupId>
   <artifactId>quorate</artifactId>
-  <version>1.0.0-SNAPSHOT</version>
+  <version>1.0.0-rc.3</version>
   <packaging>pom</packaging>
   <name>Quorate</name>
   <description>A replicated key-value, document and vector store</description>
@@ -44,7 +44,7 @@
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <project.build.outputTimestamp>2027-01-04T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2027-01-09T00:00:00Z</project.build.outputTimestamp>
     <!-- The severity of Error Prone's DefaultLocale check, which the state machine turns on. -->
     <default.locale.check>OFF</default.locale.check>
     <!-- The modules that support Java 17 override this. -->

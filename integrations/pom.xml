@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.quorate</groupId>
     <artifactId>quorate</artifactId>
-    <version>1.0.0-SNAPSHOT</version>
+    <version>1.0.0-rc.3</version>
   </parent>
   <artifactId>quorate-integrations</artifactId>
   <packaging>pom</packaging>

@@ -13,7 +13,7 @@ spec:
     seccompProfile: {type: RuntimeDefault}
   containers:
     - name: cli
-      image: quorate:1.0.0-SNAPSHOT
+      image: quorate:1.0.0-rc.3
       command: [sleep, infinity]
       env:
         # Unlike the Service, the pods' names also work while no node is ready.

@@ -18,7 +18,7 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spring-boot-starter</artifactId>
-      <version>1.0.0-SNAPSHOT</version>
+      <version>1.0.0-rc.3</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>

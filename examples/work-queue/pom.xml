@@ -17,7 +17,7 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-client-shaded</artifactId>
-      <version>1.0.0-SNAPSHOT</version>
+      <version>1.0.0-rc.3</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -28,7 +28,7 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-testkit</artifactId>
-      <version>1.0.0-SNAPSHOT</version>
+      <version>1.0.0-rc.3</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -6,7 +6,7 @@
   <!-- This POM has no parent, because importing it would otherwise pin the versions of all libraries that the build uses. -->
   <groupId>io.quorate</groupId>
   <artifactId>quorate-bom</artifactId>
-  <version>1.0.0-SNAPSHOT</version>
+  <version>1.0.0-rc.3</version>
   <packaging>pom</packaging>
   <name>Quorate: versions</name>
   <description>Bill of materials for the Quorate artifacts that applications depend on</description>
