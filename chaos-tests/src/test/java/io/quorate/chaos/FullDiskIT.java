@@ -10,6 +10,7 @@ import io.quorate.chaos.fault.FaultInjectionPrivileges;
 import io.quorate.chaos.fault.TmpfsDisk;
 import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.client.Bytes;
+import io.quorate.client.Consistency;
 import io.quorate.client.CursorExpiredException;
 import io.quorate.client.DiskFullException;
 import io.quorate.client.NodeStatus;
@@ -184,6 +185,33 @@ class FullDiskIT {
           await().until(() -> replica.group().resolve("transfer").toFile().list().length == 0);
           disk.free();
           cluster.awaitAllServing();
+        });
+  }
+
+  @Test
+  void mirrorWhoseDiskFillsUpDeletesItsPartialSnapshotAndRecovers() throws Exception {
+    Privileged.require("a full disk", FaultInjectionPrivileges.missingForMounts());
+    Cluster.named("full-mirror")
+        .inProcess()
+        .nodes(1)
+        .set("snapshot.rate_bytes_per_second", "1MiB")
+        .run(cluster -> {
+          putMegabytes(cluster.leader(), "key/", 3);
+          var mirror = cluster.addNode("m1", "mirror.upstreams=" + cluster.leader().address());
+          var disk = TmpfsDisk.mount(mirror.data(), 128);
+          cluster.onClose(disk::close);
+          var transfer = mirror.data().resolve("mirror/transfer").toFile();
+          mirror.start();
+          await().until(() -> transfer.exists() && transfer.list().length > 0);
+
+          disk.fillLeaving(32 << 20);
+
+          mirror.awaitState(NodeStatus.State.DISK_FULL);
+          await().until(() -> transfer.list().length == 0);
+          disk.free();
+          mirror.awaitReady();
+          var kv = mirror.client().kv().withConsistency(Consistency.EVENTUAL);
+          assertTrue(kv.get("key/2").found());
         });
   }
 
