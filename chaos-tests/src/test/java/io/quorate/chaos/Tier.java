@@ -28,7 +28,7 @@ public final class Tier {
    * The tag of tests of power loss, disk faults, snapshot transfers and memory limits. They run
    * with {@code -Pchaos}.
    */
-  static final String STORAGE = "storage";
+  public static final String STORAGE = "storage";
 
   /**
    * The tag of tests that run workloads under every nemesis or against injected bugs. They run with

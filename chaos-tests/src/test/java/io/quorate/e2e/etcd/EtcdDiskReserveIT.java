@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.quorate.chaos.InProcessCli;
 import io.quorate.chaos.Privileged;
+import io.quorate.chaos.Tier;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterBuilder;
 import io.quorate.chaos.cluster.ClusterNode;
@@ -27,7 +28,9 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the range deletes of etcd's clients on disks that are nearly full. */
@@ -41,6 +44,7 @@ class EtcdDiskReserveIT {
   @Test
   void concurrentRangeDeletesDoNotExhaustTheDisk() throws Exception {
     cluster("etcd-disk-reserve")
+        .inProcess()
         .nodes(1)
         .run(cluster -> {
           var leader = cluster.leader();
@@ -76,6 +80,7 @@ class EtcdDiskReserveIT {
   @Test
   void rangeDeletesDoNotExhaustTheDisksOfTheFollowers() throws Exception {
     cluster("etcd-follower-reserve")
+        .inProcess()
         .set("disk.min_free_bytes", "40MiB")
         .run(cluster -> {
           var etcd = EtcdStubs.connect(cluster, cluster.leader());
@@ -108,6 +113,7 @@ class EtcdDiskReserveIT {
   @Test
   void aWaitingRangeDeleteIsAppliedOnceAfterALeaderChange() throws Exception {
     cluster("etcd-waiting-delete")
+        .inProcess()
         .run(cluster -> {
           var leader = cluster.leader();
           var etcd = EtcdStubs.connect(cluster, leader);
@@ -127,11 +133,22 @@ class EtcdDiskReserveIT {
         });
   }
 
-  /** The reserve is too small for the previous values, so both followers fail during the delete. */
   @Test
   void aRangeDeleteThatRunsOutOfSpaceIsAppliedOnceSpaceIsFreed() throws Exception {
+    interruptARangeDelete(cluster("etcd-interrupted-delete").inProcess(), ClusterNode::terminate);
+  }
+
+  @Test
+  @Tag(Tier.STORAGE)
+  void aRangeDeleteThatRunsOutOfSpaceSurvivesAKill() throws Exception {
+    interruptARangeDelete(cluster("etcd-killed-delete"), ClusterNode::kill);
+  }
+
+  /** The reserve is too small for the previous values, so both followers fail during the delete. */
+  private void interruptARangeDelete(ClusterBuilder builder, Consumer<ClusterNode> stop)
+      throws Exception {
     int keys = 30_000;
-    cluster("etcd-interrupted-delete")
+    builder
         .set("disk.min_free_bytes", "4MiB")
         .set("state.memtable", "2MiB")
         .allowErrors("space left", "could not be applied", "StateMachineUpdater", "RaftLog")
@@ -153,7 +170,7 @@ class EtcdDiskReserveIT {
             follower.awaitState(NodeStatus.State.DISK_FULL);
           }
           var restarted = followers.getFirst();
-          restarted.terminate();
+          stop.accept(restarted);
           for (var follower : followers) {
             disk(follower).free();
           }
@@ -174,13 +191,12 @@ class EtcdDiskReserveIT {
   /** Frees the space that would otherwise become available during the test. */
   private static void compact(ClusterNode node) {
     InProcessCli.run("node", "compact", node.name(), "--endpoints", node.address()).expect(0);
-    await().until(() -> node.server().status().getLogBytes() < 24 << 20);
+    await().until(() -> node.status().raft().logBytes() < 24 << 20);
   }
 
   private ClusterBuilder cluster(String name) {
     Privileged.require("a full disk", FaultInjectionPrivileges.missingForMounts());
     return Cluster.named(name)
-        .inProcess()
         .set("etcd.enabled", "true")
         .set("disk.min_free_bytes", "64MiB")
         .set("raft.log_retention_bytes", "8MiB")
