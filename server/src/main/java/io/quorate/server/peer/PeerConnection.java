@@ -48,7 +48,14 @@ final class PeerConnection {
   private static final long BACKOFF_MIN = Duration.ofMillis(20).toNanos();
   private static final long BACKOFF_MAX = Duration.ofMillis(100).toNanos();
 
-  private static final long HELLO_TIMEOUT = Duration.ofSeconds(3).toNanos();
+  /** The age of an incomplete handshake from which requests no longer wait for it. */
+  private static final Duration SLOW_HANDSHAKE = Duration.ofSeconds(3);
+
+  /**
+   * The timeout of a handshake, which takes several round trips. It is long because an overloaded
+   * peer would be no faster in a new attempt. The {@link Dialer} detects a lost host sooner.
+   */
+  private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
 
   /** The age up to which a channel is kept although the node at its address rejects streams. */
   private static final long REJECTED_CHANNEL_NANOS = Duration.ofSeconds(5).toNanos();
@@ -371,12 +378,12 @@ final class PeerConnection {
   private void checkAlive(Stream current) {
     long now = clock.getAsLong();
     if (!current.handshakeDone) {
-      if (now - current.openedAt > HELLO_TIMEOUT) {
-        discard(
-            current,
-            "handshake not completed within "
-                + TimeUnit.NANOSECONDS.toSeconds(HELLO_TIMEOUT)
-                + " s");
+      Duration age = Duration.ofNanos(now - current.openedAt);
+      String cause = "handshake not completed within " + age.toSeconds() + " s";
+      if (age.compareTo(HANDSHAKE_TIMEOUT) > 0) {
+        discard(current, cause);
+      } else if (age.compareTo(SLOW_HANDSHAKE) > 0) {
+        failAll("no connection to node " + peer + " at " + address + ": " + cause);
       }
       return;
     }

@@ -27,6 +27,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -58,6 +59,7 @@ class UnresponsivePeerTest {
   private volatile int rejectedStreams;
   private volatile RequestException rejection =
       RequestException.unavailable("this node is starting");
+  private volatile CompletableFuture<Boolean> mayReply = CompletableFuture.completedFuture(true);
   private Server server;
 
   @BeforeEach
@@ -111,6 +113,7 @@ class UnresponsivePeerTest {
       } else if (frame.hasHello()
           && frame.getId() == 0
           && hellos.incrementAndGet() <= maxHelloReplies) {
+        mayReply.join();
         replies.onNext(
             PeerFrameHeaderCodec.of(FakeGroup.GROUP)
                 .stamp(PeerFrame.newBuilder().setHello(PeerHello.newBuilder().setFrom("b"))));
@@ -176,6 +179,35 @@ class UnresponsivePeerTest {
           return connections.isUp("b");
         });
     assertEquals(rejections + 1, streams.get());
+  }
+
+  /** Each new attempt would take as long, and add a TLS handshake to the peer's load. */
+  @Test
+  void completesTheHandshakeWithAnOverloadedPeer() {
+    mayReply = new CompletableFuture<>();
+    var response = connections.request("b", TERM, clock.after(Duration.ofSeconds(30)));
+    await().until(() -> hellos.get() == 1);
+    clock.advance(Duration.ofSeconds(8));
+    connections.sweep();
+    await().until(response::isCompletedExceptionally);
+
+    mayReply.complete(true);
+
+    await().until(() -> connections.isUp("b"));
+    assertEquals(1, streams.get());
+  }
+
+  @Test
+  void eventuallyAbandonsAHandshake() {
+    maxHelloReplies = 0;
+    await()
+        .until(() -> {
+          connections.sweep();
+          if (hellos.get() == 1) {
+            clock.advance(Duration.ofMillis(500));
+          }
+          return streams.get() > 1;
+        });
   }
 
   @Test
