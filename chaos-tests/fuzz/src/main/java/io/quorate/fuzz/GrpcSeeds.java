@@ -58,6 +58,12 @@ final class GrpcSeeds {
       update_documents {collection: 'NAME' ids: 'a' unset: 'q' \
         set {fields {name: 'o.p' value {integer: 2}}}}
       update_documents {collection: 'NAME' ids: 'a' unset: 'o' precondition {revision: 1}}
+      set_alias {alias: 'app4' collection: 'NAME'}
+      set_alias {alias: 'app4' collection: 'app2' copy {fence: 1}} \
+        conditions {alias: 'app4' collection: 'NAME'}
+      set_alias {alias: 'app4' drop: true}
+      fence_collection {name: 'app2' ttl_ms: 10}
+      put_documents {collection: 'app2' documents {id: 'a' vector: [0, 1]} versions: 7}
       drop_collection {name: 'app2'}
       put_documents {collection: 'NAME' documents {id: 'b' vector: [0, 1] metadata { \
         fields {name: 'n' value {list {values {number: 2} values {boolean: true}}}} \
@@ -164,7 +170,7 @@ final class GrpcSeeds {
     seeds.put(ClusterGrpc.getClientsMethod(), List.of("limit: 1"));
     seeds.put(ClusterGrpc.getWatchesMethod(), List.of("limit: 1"));
     seeds.put(ClusterGrpc.getOkToStopMethod(), List.of("node: 'n1'"));
-    seeds.put(ClusterGrpc.getReadRollbackMethod(), List.of("name: 'a' from: 1"));
+    seeds.put(ClusterGrpc.getReadRollbackMethod(), List.of("name: 'a' page: 1"));
     seeds.put(ClusterGrpc.getStartScrubMethod(), List.of("node: 'n1'"));
     seeds.put(WatchGrpc.getWatchMethod(), expand("%s", WATCHES));
     seeds.put(
