@@ -82,6 +82,7 @@ record EtcdSeeds(MethodDescriptor<?, ?> method, String path, List<String> reques
           of(ClusterGrpc.getMemberListMethod(), "cluster/member/list", "linearizable: true"),
           of(MaintenanceGrpc.getStatusMethod(), "maintenance/status", ""),
           of(MaintenanceGrpc.getAlarmMethod(), "maintenance/alarm", "action: GET"),
+          of(MaintenanceGrpc.getDefragmentMethod(), "maintenance/defragment", ""),
           of(AuthGrpc.getAuthStatusMethod(), "auth/status", ""),
           of(AuthGrpc.getAuthenticateMethod(), "auth/authenticate", "name: 'u' password: 'p'"));
 
@@ -104,7 +105,10 @@ record EtcdSeeds(MethodDescriptor<?, ?> method, String path, List<String> reques
   /** Returns whether a call of one of etcd's methods may succeed for a role. */
   static boolean mayCall(Role role, MethodDescriptor<?, ?> method) {
     if (method.equals(ClusterGrpc.getMemberListMethod())) return true;
-    if (method.equals(KVGrpc.getCompactMethod())) return role == Role.ADMIN;
+    if (method.equals(KVGrpc.getCompactMethod())
+        || method.equals(MaintenanceGrpc.getDefragmentMethod())) {
+      return role == Role.ADMIN;
+    }
     return (role == Role.ADMIN || role == Role.RESTRICTED)
         && ALL.stream().anyMatch(seeds -> seeds.method.equals(method));
   }
