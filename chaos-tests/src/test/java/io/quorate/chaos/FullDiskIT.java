@@ -196,7 +196,7 @@ class FullDiskIT {
         .nodes(1)
         .set("snapshot.rate_bytes_per_second", "1MiB")
         .run(cluster -> {
-          putMegabytes(cluster.leader(), "key/", 3);
+          putMegabytes(cluster.leader(), "key/", 5);
           var mirror = cluster.addNode("m1", "mirror.upstreams=" + cluster.leader().address());
           var disk = TmpfsDisk.mount(mirror.data(), 128);
           cluster.onClose(disk::close);
@@ -208,6 +208,7 @@ class FullDiskIT {
 
           mirror.awaitState(NodeStatus.State.DISK_FULL);
           await().until(() -> transfer.list().length == 0);
+          assertTrue(mirror.log().contains("deleting the incomplete snapshot"));
           disk.free();
           mirror.awaitReady();
           var kv = mirror.client().kv().withConsistency(Consistency.EVENTUAL);
@@ -225,7 +226,7 @@ class FullDiskIT {
           .inProcess()
           .nodes(1)
           .run(cluster -> {
-            putMegabytes(cluster.leader(), "key/", 3);
+            putMegabytes(cluster.leader(), "key/", 5);
             var result =
                 InProcessCli.run(
                     "backup",
