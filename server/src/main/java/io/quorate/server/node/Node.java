@@ -1,5 +1,6 @@
 package io.quorate.server.node;
 
+import com.google.common.base.Stopwatch;
 import com.google.common.base.Throwables;
 import io.quorate.proto.v1.GroupIdentity;
 import io.quorate.server.api.GroupIdentities;
@@ -176,6 +177,7 @@ public final class Node extends AbstractNode {
   }
 
   private void joinAndServe() throws IOException, InterruptedException {
+    Stopwatch startup = Stopwatch.createStarted();
     boolean restarted = directory.enteredGroup().isPresent();
     bootstrap.onListening(config.get(NodeSettings.BOOTSTRAP_DELAY));
     CloseableStack ratisResources = resources.add(new CloseableStack());
@@ -227,10 +229,10 @@ public final class Node extends AbstractNode {
                         .ifPresent(this::haltPersistently))));
     resources.add(backups).start();
     resources.add(archiver).start();
-    startWarmUp(restarted);
+    startWarmUp(restarted, startup.elapsed());
   }
 
-  private void startWarmUp(boolean restarted) {
+  private void startWarmUp(boolean restarted, Duration startup) {
     if (config.get(ElectionSettings.WARM_UP)) {
       warmUp =
           resources.add(
@@ -238,6 +240,7 @@ public final class Node extends AbstractNode {
                   directory.warmUpDirectory(),
                   security,
                   restarted,
+                  startup,
                   servers.http::warmUp,
                   () -> notReadyReason().isEmpty(),
                   this::canWarmUp,

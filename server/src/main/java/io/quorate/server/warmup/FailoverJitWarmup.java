@@ -1,5 +1,6 @@
 package io.quorate.server.warmup;
 
+import com.google.common.collect.Comparators;
 import io.grpc.stub.StreamObserver;
 import io.quorate.proto.v1.ClientFrame;
 import io.quorate.server.api.Deadline;
@@ -44,8 +45,8 @@ public final class FailoverJitWarmup implements AutoCloseable {
   /** How long a step waits for a busy node, whose requests may only be waiting for locks. */
   private static final Duration MAX_BUSY_DELAY = Duration.ofMinutes(1);
 
-  /** Spreads out the warm-ups of nodes that start at the same time. */
-  private static final Duration MAX_JITTER = Duration.ofSeconds(3);
+  private static final Duration MIN_SPREAD = Duration.ofSeconds(3);
+  private static final Duration MAX_SPREAD = Duration.ofSeconds(30);
 
   /** How long a node that is the leader or is catching up keeps trying. */
   private static final Duration MAX_POSTPONEMENT = Duration.ofMinutes(10);
@@ -75,6 +76,7 @@ public final class FailoverJitWarmup implements AutoCloseable {
    * @param directory the directory for the temporary Raft group, which is deleted afterward
    * @param restarted whether the node returns to an existing cluster, whose clients may move to it
    *     at any moment
+   * @param startup how long the node took to start
    * @param http warms up the HTTP server, until the given condition asks it to stop
    * @param ready whether the node is ready; the warm-up does not compete with its startup
    * @param useful whether the node would benefit from the election, which is postponed while this
@@ -85,17 +87,26 @@ public final class FailoverJitWarmup implements AutoCloseable {
       Path directory,
       TransportSecurity security,
       boolean restarted,
+      Duration startup,
       Consumer<BooleanSupplier> http,
       BooleanSupplier ready,
       BooleanSupplier useful,
       BooleanSupplier busy) {
-    long jitter = ThreadLocalRandom.current().nextLong(MAX_JITTER.toMillis());
+    long jitter = ThreadLocalRandom.current().nextLong(spread(startup).toMillis());
     return new FailoverJitWarmup(
         directory,
         security,
         http,
         new Schedule(ready, () -> false, restarted ? Duration.ZERO : DELAY.plusMillis(jitter)),
-        new Schedule(useful, busy, (restarted ? DELAY_AFTER_RESTART : DELAY).plusMillis(jitter)));
+        new Schedule(useful, busy, restarted ? DELAY_AFTER_RESTART.plusMillis(jitter) : DELAY));
+  }
+
+  /**
+   * Returns the period over which the warm-ups of nodes that start together are spread. Nodes that
+   * share a few cores start slowly, and would saturate them again by warming up at once.
+   */
+  static Duration spread(Duration startup) {
+    return Comparators.max(MIN_SPREAD, Comparators.min(startup.multipliedBy(3), MAX_SPREAD));
   }
 
   /**

@@ -107,6 +107,13 @@ class FailoverJitWarmupTest {
   }
 
   @Test
+  void nodesThatStartSlowlyWarmUpFurtherApart() {
+    assertEquals(Duration.ofSeconds(3), FailoverJitWarmup.spread(Duration.ZERO));
+    assertEquals(Duration.ofSeconds(18), FailoverJitWarmup.spread(Duration.ofSeconds(6)));
+    assertEquals(Duration.ofSeconds(30), FailoverJitWarmup.spread(Duration.ofHours(1)));
+  }
+
+  @Test
   void doesNothingIfNotUseful() {
     var warmupDirectory = directory.resolve("warm-up");
     var warmup = start(warmupDirectory, () -> false);
