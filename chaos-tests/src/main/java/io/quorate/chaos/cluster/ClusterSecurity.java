@@ -9,8 +9,7 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateClientBuilder;
 import io.quorate.harness.local.CertificateDirectory;
 import io.quorate.tls.CertifiedKey;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import io.quorate.tls.TrustAnchors;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.time.Duration;
@@ -55,14 +54,11 @@ public final class ClusterSecurity {
   /** Returns the credentials for a raw gRPC channel. */
   public ChannelCredentials channelCredentials() {
     if (!tls) return InsecureChannelCredentials.create();
-    try {
-      return TlsChannelCredentials.newBuilder()
-          .trustManager(certificates.ca().toFile())
-          .keyManager(certificates.certificate(ADMIN).toFile(), certificates.key(ADMIN).toFile())
-          .build();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    // Given the files, each channel would build a key store, whose key derivation is slow.
+    return TlsChannelCredentials.newBuilder()
+        .trustManager(TrustAnchors.load(certificates.ca()).trustManager())
+        .keyManager(certificates.read(ADMIN).keyManager())
+        .build();
   }
 
   /** Creates an HTTP client, which the caller must close. */
