@@ -15,7 +15,7 @@ class AllKilledIT {
   void losesNoAcknowledgedWrite() throws Exception {
     Cluster.named("all-killed")
         .run(cluster -> {
-          try (var load = BackgroundWriters.start(cluster.client(), WRITERS)) {
+          try (var load = BackgroundWriters.start(cluster.client(), WRITERS).paced()) {
             for (var round = 0; round < ROUNDS; round++) {
               load.awaitAcknowledged(200);
               cluster.nodes().parallelStream().forEach(ClusterNode::kill);

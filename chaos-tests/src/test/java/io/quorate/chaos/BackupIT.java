@@ -54,7 +54,7 @@ class BackupIT {
   private void loseAllNodesAndRestore(Cluster cluster) throws Exception {
     var repository = cluster.directory().resolve("backups");
     try (var oldClient = cluster.clientBuilder().build();
-        var load = BackgroundWriters.start(oldClient, WRITERS, 256)) {
+        var load = BackgroundWriters.start(oldClient, WRITERS, 256).paced()) {
       for (var round = 0; round < ROUNDS; round++) {
         for (var node : cluster.nodes()) {
           load.awaitAcknowledged(50);

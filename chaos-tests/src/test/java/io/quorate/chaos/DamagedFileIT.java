@@ -42,7 +42,7 @@ class DamagedFileIT {
 
   private void damageLog(Cluster cluster) throws IOException {
     try (var data = fill(cluster);
-        var load = BackgroundWriters.start(cluster.client(), 2)) {
+        var load = BackgroundWriters.start(cluster.client(), 2).paced()) {
       var node = cluster.followers().getFirst();
       var oldId = cluster.status(node).id();
       node.terminate();
@@ -71,7 +71,7 @@ class DamagedFileIT {
 
   private void damageState(Cluster cluster) throws Exception {
     try (var data = fill(cluster);
-        var load = BackgroundWriters.start(cluster.client(), 2)) {
+        var load = BackgroundWriters.start(cluster.client(), 2).paced()) {
       var node = cluster.followers().getFirst();
       var oldId = cluster.status(node).id();
       node.terminate();

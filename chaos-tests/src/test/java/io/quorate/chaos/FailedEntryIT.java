@@ -54,7 +54,7 @@ class FailedEntryIT {
       assertThrows(StatusRuntimeException.class, () -> stub(node).read(get));
     }
 
-    try (var load = BackgroundWriters.start(cluster.client(), 4)) {
+    try (var load = BackgroundWriters.start(cluster.client(), 4).paced()) {
       load.awaitAcknowledged(200);
       long index = halt(cluster);
       cluster.nodes().forEach(ClusterNode::kill);

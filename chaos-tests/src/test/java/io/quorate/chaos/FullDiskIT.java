@@ -383,7 +383,7 @@ class FullDiskIT {
   }
 
   private void fillAndFree(Cluster cluster, Map<ClusterNode, TmpfsDisk> disks) throws Exception {
-    try (var load = BackgroundWriters.start(cluster.client(), 2)) {
+    try (var load = BackgroundWriters.start(cluster.client(), 2).paced()) {
       // First the space falls below the minimum while all writes still succeed. Then it runs out.
       for (var runsOut : List.of(false, true)) {
         load.awaitAcknowledged(50);

@@ -80,7 +80,7 @@ class LeaderIsolationIT {
     var admin = cluster.client().admin();
     var request = IsolateLeaderRequest.newBuilder().setTerm(old.status().raft().term()).build();
 
-    try (var load = BackgroundWriters.start(cluster.client(), 2)) {
+    try (var load = BackgroundWriters.start(cluster.client(), 2).paced()) {
       load.awaitAcknowledged(20);
       var start = System.nanoTime();
       var reply = stub(follower).isolateLeader(request);

@@ -1,6 +1,7 @@
 package io.quorate.chaos;
 
 import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.load.Pacer;
 import io.quorate.client.DistributedLock;
 import io.quorate.client.QuorateException;
 import java.time.Duration;
@@ -15,6 +16,7 @@ final class LockContenders implements AutoCloseable {
   private static final int CLIENTS = 5;
   private static final Duration TTL = Duration.ofSeconds(4);
 
+  private final Pacer pacer = new Pacer();
   private final List<Thread> threads;
   private final List<Long> tokens = new ArrayList<>();
   private final List<String> overlaps = new ArrayList<>();
@@ -39,6 +41,7 @@ final class LockContenders implements AutoCloseable {
         try (var lock = elections.campaign(name, Long.toString(value.getAsLong()))) {
           record(lock);
           Thread.sleep(10);
+          pacer.pace();
         } catch (QuorateException e) {
           // An outage can fail the start of a request or the release. The lease then expires.
         } catch (InterruptedException e) {
@@ -70,11 +73,12 @@ final class LockContenders implements AutoCloseable {
   /** Blocks until the lock has been acquired many more times. */
   void awaitProgress() {
     var target = tokens().size() + 4 * CLIENTS;
-    Await.until(
-        "the lock has had " + target + " holders",
-        Cluster.TIMEOUT,
-        () -> tokens().size() >= target,
-        () -> tokens().size() + " holders");
+    pacer.atFullSpeed(() ->
+        Await.until(
+            "the lock has had " + target + " holders",
+            Cluster.TIMEOUT,
+            () -> tokens().size() >= target,
+            () -> tokens().size() + " holders"));
   }
 
   @Override

@@ -45,7 +45,7 @@ class MirrorIT {
           var leaf = cluster.node("m2");
           try (var client = cluster.clientBuilder().build();
               var reader = new FreshnessCheck(client.kv(), leaf)) {
-            try (var load = BackgroundWriters.start(cluster.client(), 2, 256)) {
+            try (var load = BackgroundWriters.start(cluster.client(), 2, 256).paced()) {
               load.awaitAcknowledged(200);
               reader.awaitReads();
               assertEquals("m1", mirror(leaf).getUpstream());

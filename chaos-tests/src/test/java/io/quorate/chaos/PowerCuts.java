@@ -73,7 +73,7 @@ final class PowerCuts {
     // client writes only after the event that renames the segment.
     disks.forEach(LoopDisk::sync);
     var written = trigger(cluster, event);
-    try (var load = BackgroundWriters.start(cluster.client(), WRITERS)) {
+    try (var load = BackgroundWriters.start(cluster.client(), WRITERS).paced()) {
       load.awaitAcknowledged(3 * WRITERS);
 
       disks.parallelStream().forEach(LoopDisk::cutPower);

@@ -28,7 +28,7 @@ class PromotionIT {
           var random = new Random(TestSeed.random("promotion").nextLong());
           var failovers = new ArrayList<PromotionResult>();
           var planned = new ArrayList<PromotionResult>();
-          try (var load = BackgroundWriters.start(cluster.client(), 4)) {
+          try (var load = BackgroundWriters.start(cluster.client(), 4).paced()) {
             for (var round = 0; round < TestScale.of(2, 50); round++) {
               load.awaitAcknowledged(50);
               var primary = cluster.leader();

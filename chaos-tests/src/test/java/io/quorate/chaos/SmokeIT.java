@@ -33,7 +33,7 @@ class SmokeIT {
   }
 
   private static void crashUnderLoad(Cluster cluster) throws Exception {
-    try (var load = BackgroundWriters.start(cluster.client(), 2)) {
+    try (var load = BackgroundWriters.start(cluster.client(), 2).paced()) {
       load.awaitAcknowledged(50);
       cluster.leader().kill();
       load.awaitAcknowledged(50);

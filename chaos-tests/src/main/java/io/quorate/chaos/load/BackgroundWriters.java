@@ -34,6 +34,8 @@ public final class BackgroundWriters implements AutoCloseable {
   private final Kv kv;
   private final List<Thread> writers = new ArrayList<>();
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+  private final Pacer pacer = new Pacer();
+  private volatile boolean paced;
   private volatile boolean stopped;
 
   private BackgroundWriters(QuorateClient client, int valueBytes) {
@@ -59,10 +61,20 @@ public final class BackgroundWriters implements AutoCloseable {
     return start(client, writers, 16);
   }
 
+  /**
+   * Makes the writers pause between writes, except during and just after {@link
+   * #awaitAcknowledged}. Has no effect with the full counts.
+   */
+  public BackgroundWriters paced() {
+    paced = !TestScale.isFull();
+    return this;
+  }
+
   private void write(String writer) {
     try {
       for (var number = 0; !stopped; number++) {
         writeOne(prefix + writer + "/" + number);
+        if (paced) pacer.pace();
       }
     } catch (RuntimeException | Error e) {
       failure.compareAndSet(null, e);
@@ -91,11 +103,12 @@ public final class BackgroundWriters implements AutoCloseable {
   /** Blocks until {@code count} more writes are acknowledged. */
   public void awaitAcknowledged(int count) {
     var target = ledger.acknowledgedCount() + count;
-    Await.until(
-        count + " more writes are acknowledged",
-        Cluster.TIMEOUT,
-        () -> ledger.acknowledgedCount() >= target,
-        () -> ledger + ", " + failure.get());
+    pacer.atFullSpeed(() ->
+        Await.until(
+            count + " more writes are acknowledged",
+            Cluster.TIMEOUT,
+            () -> ledger.acknowledgedCount() >= target,
+            () -> ledger + ", " + failure.get()));
   }
 
   /** Stops the writers and waits for their in-flight writes to finish. */

@@ -13,6 +13,7 @@ import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterBuilder;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.chaos.load.Pacer;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.Document;
 import io.quorate.client.DocumentCollection;
@@ -61,6 +62,7 @@ class ReindexIT {
   private final AtomicInteger writes = new AtomicInteger();
   private final Set<String> searchedModels = ConcurrentHashMap.newKeySet();
   private final List<Future<?>> load = new ArrayList<>();
+  private final Pacer pacer = new Pacer();
   private volatile boolean running = true;
   private int documents;
 
@@ -180,7 +182,8 @@ class ReindexIT {
 
     int before = embedder.embedded(model);
     int writesBefore = writes.get();
-    var result = cli.run(command).expect(ExitCode.OK);
+    // This run switches the alias.
+    var result = pacer.callAtFullSpeed(() -> cli.run(command).expect(ExitCode.OK));
     System.out.println(result.out() + result.err());
     int changed = 2 * writes.get() - writesBefore;
     assertTrue(
@@ -211,6 +214,7 @@ class ReindexIT {
         expected.put(id, text);
       }
       writes.incrementAndGet();
+      pacer.pace();
     }
   }
 
@@ -225,6 +229,7 @@ class ReindexIT {
               .filter(model -> hits.stream().allMatch(hit -> isFrom(model, query, hit)))
               .findAny()
               .orElseThrow(() -> new AssertionError("mixed models: " + hits)));
+      pacer.pace();
     }
   }
 
