@@ -249,7 +249,9 @@ class ReturningPrimaryIT {
             load.awaitAcknowledged(50);
             killTwo(cluster, () -> promote(cluster));
             load.awaitAcknowledged(50);
-            assertTrue(cluster.client().replication().setAutoFailover(true).done());
+            // As in a promotion, all five nodes reopen their Raft groups.
+            var replication = cluster.client().replication().withTimeout(Cluster.TIMEOUT);
+            assertTrue(replication.setAutoFailover(true).done());
             load.awaitAcknowledged(50);
             killTwo(cluster, () -> load.awaitAcknowledged(50));
             load.stop();
