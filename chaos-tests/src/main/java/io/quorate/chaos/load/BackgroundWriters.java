@@ -63,10 +63,10 @@ public final class BackgroundWriters implements AutoCloseable {
 
   /**
    * Makes the writers pause between writes, except during and just after {@link
-   * #awaitAcknowledged}. Has no effect with the full counts.
+   * #awaitAcknowledged}.
    */
   public BackgroundWriters paced() {
-    paced = !TestScale.isFull();
+    paced = true;
     return this;
   }
 

@@ -1,6 +1,7 @@
 package io.quorate.chaos.load;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.quorate.testing.TestScale;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -38,9 +39,9 @@ public final class Pacer {
     }
   }
 
-  /** Pauses the calling thread of the load, unless that is to run at full speed. */
+  /** Pauses the calling thread, except at full speed or in a run with the full counts. */
   public void pace() {
-    if (waiters.get() == 0 && System.nanoTime() - slowFromNanos > 0) {
+    if (!TestScale.isFull() && waiters.get() == 0 && System.nanoTime() - slowFromNanos > 0) {
       Uninterruptibles.sleepUninterruptibly(PAUSE);
     }
   }
