@@ -265,8 +265,10 @@ public final class HealthMonitor implements AutoCloseable {
         leadership.isLeader()
             ? currentReport().getStatus()
             : others.getOrDefault(leadership.leader(), NodeStatus.getDefaultInstance());
+    // If its heartbeats are late too, a leader that misses probes is slow rather than unreachable.
+    Duration linkTimeout = timeoutFor(replicator.electionTimeout());
     Optional<HealthFault> fault =
-        assessment.findFault(leadership, leader, faults, timeout, nowNanos);
+        assessment.findFault(leadership, leader, faults, timeout, linkTimeout, nowNanos);
     boolean hasElections = replicator.membership().allVoters().count() > 1;
     boolean leadsOtherVoters = leadership.isLeader() && hasElections;
     diskFences =

@@ -49,12 +49,14 @@ final class LeaderAssessment {
    *
    * @param reported the leader's last report
    * @param own this node's faults
+   * @param linkTimeout how long the fault of a link must last, at least {@code timeout}
    */
   Optional<HealthFault> findFault(
       Leadership leadership,
       NodeStatus reported,
       List<HealthFault> own,
       Duration timeout,
+      Duration linkTimeout,
       long nowNanos) {
     boolean current = reported.getTerm() == leadership.term();
     Optional<HealthFault> fault =
@@ -64,6 +66,7 @@ final class LeaderAssessment {
                 own.stream()
                     .filter(it -> FaultKind.of(it) == FaultKind.PEER_LINK)
                     .filter(it -> it.getPeerId().equals(leadership.leader())))
+            .filter(it -> FaultKind.of(it) != FaultKind.PEER_LINK || hasLasted(it, linkTimeout))
             .max(Comparator.comparingLong(HealthFault::getDurationMs));
     if (fault.isPresent() && faultyTerm != leadership.term()) {
       faultyTerm = leadership.term();
@@ -78,15 +81,19 @@ final class LeaderAssessment {
   }
 
   private boolean isReplaceable(HealthFault fault, Duration timeout) {
-    boolean lasting = fault.getDurationMs() >= timeout.toMillis();
+    boolean lasting = hasLasted(fault, timeout);
     return switch (FaultKind.of(fault)) {
       case DISK, STUCK -> true;
       case BLOCKED, APPEND, COMMIT -> lasting;
-      case PEER_LINK -> lasting && fault.getPeerId().equals(self);
+      case PEER_LINK -> fault.getPeerId().equals(self);
       // The leader is working on an entry, which this node may merely have finished sooner.
-      case APPLY -> lasting && fault.getDurationMs() >= stuckTimeout.toMillis();
+      case APPLY -> lasting && hasLasted(fault, stuckTimeout);
       case WRITE_QUORUM, RAFT_LINK, READ, UNKNOWN -> false;
     };
+  }
+
+  private static boolean hasLasted(HealthFault fault, Duration time) {
+    return fault.getDurationMs() >= time.toMillis();
   }
 
   /**
@@ -98,7 +105,7 @@ final class LeaderAssessment {
       Leadership leadership, HealthFault fault, Membership membership, Set<String> prompt) {
     Set<String> others = new HashSet<>(prompt);
     others.remove(leadership.leader());
-    if (!membership.isMajority(others) || fault.getDurationMs() < backoff().toMillis()) {
+    if (!membership.isMajority(others) || !hasLasted(fault, backoff())) {
       return Optional.empty();
     }
     String observer =

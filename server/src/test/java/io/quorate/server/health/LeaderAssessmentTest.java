@@ -27,6 +27,7 @@ class LeaderAssessmentTest {
   private final LeaderAssessment assessment = new LeaderAssessment("b", ofSeconds(10));
   private Set<String> prompt = Set.of("a", "b", "c");
   private List<HealthFault> own = List.of();
+  private Duration linkTimeout = TIMEOUT;
   private long term = 1;
   private long nowNanos;
 
@@ -44,7 +45,12 @@ class LeaderAssessmentTest {
     nowNanos += TIMEOUT.toNanos();
     return assessment
         .findFault(
-            leadership, status.addAllFaults(List.of(reported)).build(), own, TIMEOUT, nowNanos)
+            leadership,
+            status.addAllFaults(List.of(reported)).build(),
+            own,
+            TIMEOUT,
+            linkTimeout,
+            nowNanos)
         .flatMap(fault -> assessment.replacement(leadership, fault, VOTERS, prompt));
   }
 
@@ -72,6 +78,16 @@ class LeaderAssessmentTest {
     assertTrue(assess(link("b")).isPresent());
     own = List.of(link("a"));
     assertEquals("b had reason", assess().orElseThrow().getReason());
+  }
+
+  @Test
+  void lateHeartbeatsExcuseOnlyTheFaultsOfLinks() {
+    linkTimeout = ofSeconds(4);
+    own = List.of(link("a"));
+    assertFalse(assess(link("b")).isPresent());
+    assertEquals("reason", assess(fault(FaultKind.COMMIT, 1)).orElseThrow().getReason());
+    own = List.of(link("a").toBuilder().setDurationMs(4_000).build());
+    assertTrue(assess().isPresent());
   }
 
   @Test
