@@ -10,6 +10,7 @@ import com.google.common.collect.Iterables;
 import io.quorate.chaos.Clusters;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.chaos.load.Pacer;
 import io.quorate.client.Bytes;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
@@ -58,6 +59,7 @@ class RollingUpgradeIT {
   private final QuorateClient client = cluster.client();
   private final Set<Bytes> acknowledged = ConcurrentHashMap.newKeySet();
   private final AtomicLong lastKey = new AtomicLong();
+  private final Pacer pacer = new Pacer();
   private volatile boolean writing = true;
 
   @TempDir private Path repository;
@@ -176,12 +178,13 @@ class RollingUpgradeIT {
       } catch (QuorateException e) {
         // The write was not acknowledged, so it may be missing.
       }
+      pacer.pace();
     }
   }
 
   private void awaitWrites() {
     int target = acknowledged.size() + WRITES_PER_STEP;
-    await().until(() -> acknowledged.size() >= target);
+    pacer.atFullSpeed(() -> await().until(() -> acknowledged.size() >= target));
   }
 
   /** Fails if a member cannot apply the log, for example because it has a newer version. */
