@@ -50,8 +50,9 @@
     <!-- The modules that support Java 17 override this. -->
     <maven.compiler.release>25</maven.compiler.release>
     <!-- With only C1, the code cache would default to 48 MB, which a JVM that runs many test classes fills. The server's limits derive
-         from the heap size, which must therefore not depend on the machine. -->
-    <test.jvm.base>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -XX:MetaspaceSize=256m -Xms512m -Xmx2g</test.jvm.base>
+         from the heap size, which must therefore not depend on the machine. JDK 17 has no compact headers, and only Linux has huge pages. -->
+    <test.jvm.base>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -XX:MetaspaceSize=256m -Xms512m -Xmx2g
+      -XX:+IgnoreUnrecognizedVMOptions -XX:+UseCompactObjectHeaders -XX:+UseTransparentHugePages</test.jvm.base>
     <!-- Further JVM arguments for tests. The Java 17 modules clear this property, because JDK 17 does not
          know the second option. -->
     <test.jvm.args>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
