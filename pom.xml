@@ -807,7 +807,6 @@
       <properties>
         <quorate.tier>integration</quorate.tier>
         <unit.tags>!soak</unit.tags>
-        <it.forks>3</it.forks>
         <it.tags>!(consensus | primary | storage | nemesis | explorer | etcd)</it.tags>
       </properties>
       <build>

@@ -45,7 +45,7 @@ public final class Tier {
   /**
    * The tag of tests that must have the machine to themselves, because they use short election
    * timeouts or the production JVM options, check a time limit, or wait for a search index, which
-   * is built at a low priority. Outside the chaos tier, all other classes run three at a time.
+   * is built at a low priority. Outside the chaos tier, all other classes run two at a time.
    */
   public static final String SERIAL = "serial";
 
