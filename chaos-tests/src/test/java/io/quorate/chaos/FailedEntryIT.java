@@ -28,7 +28,6 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -47,18 +46,8 @@ class FailedEntryIT {
 
   @Test
   void theRunbookKeepsEveryAcknowledgedWrite(@TempDir Path repository) throws Exception {
-    followRunbook(Cluster.named("failed-entry").inProcess(), repository);
-  }
-
-  @Test
-  @Tag(Tier.STORAGE)
-  void theRunbookWorksForProcesses(@TempDir Path repository) throws Exception {
-    followRunbook(Cluster.named("failed-entry-processes"), repository);
-  }
-
-  private void followRunbook(ClusterBuilder builder, Path repository) throws Exception {
     var archive = Map.of("backup.repository", repository.toString(), "backup.archive", "true");
-    var cluster = startWithUnreadableDocument(builder, archive);
+    var cluster = startWithUnreadableDocument(Cluster.named("failed-entry"), archive);
     await().until(() -> InProcessCli.run("backup", "verify", repository.toString()).code() == 0);
     var get = TextFormat.parse("get_documents { collection: 'c' ids: 'bad' }", ReadRequest.class);
     for (var node : cluster.nodes()) {
